@@ -94,6 +94,8 @@ interface TableBlock extends Copy {
   readonly isWhole?: boolean;
   /** The line that a terminal shows in place of the table, unless it has --wide. */
   readonly line?: string;
+  /** The table that a terminal with --wide shows in its place; null if another table then has its facts. */
+  readonly wide?: TitledTable | null | undefined;
   /** A terminal shows these in place of the table if they fit. With --wide and in Markdown, they precede it. A web page folds the table. */
   readonly matrices?: Matrices | undefined;
 }

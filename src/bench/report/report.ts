@@ -18,7 +18,7 @@ import type { ReportKind } from './kinds/kind.ts';
 import type { RunKind } from './kinds/run-kind.ts';
 import { withoutFailureCaveats } from './loads/verdict.ts';
 import { referenceSections, startText } from './reference.ts';
-import { hasManyFollowers, parityTable } from './tables/parity-table.ts';
+import { differingSteps, fullParityTable, hasManyFollowers } from './tables/parity-table.ts';
 import { uncheckedBlocks, violationHeadline } from './verdict.ts';
 
 /** `kind` is that of an extension's run. */
@@ -28,7 +28,7 @@ export function documentOf(input: ReportInput, kind?: RunKind): ReportDocument {
   const content = body({ ...input, result });
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
   // With many followers, the main parity table only sums them up. A section then has a column for each.
-  const tableByFollower = hasManyFollowers(result) ? parityTable(result, true) : null;
+  const tableByFollower = hasManyFollowers(result) ? fullParityTable(result, differingSteps(result), true) : null;
   // `isWhole` makes a narrow terminal split the table instead of leaving out followers.
   const byFollower = titledBlocks(tableByFollower).map((block) => ({ ...block, isWhole: true }));
   const details: readonly ReportSection[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
@@ -63,7 +63,7 @@ export function withHeadline(result: RunResult, kind?: RunKind): RunResult {
 }
 
 /** Groups the rows into loads. In a scenario, writes that failed after an event do not make the mean of the whole load unreliable. */
-function prepareRun(result: RunResult): Run {
+export function prepareRun(result: RunResult): Run {
   return withLoads(isScenario(result) ? withoutFailureCaveats(result) : result);
 }
 

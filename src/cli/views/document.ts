@@ -23,7 +23,8 @@ export function documentText(out: Output, document: ReportDocument, files: reado
   const textsOf = (blocks: readonly Block[]): string[] => blocks.flatMap((block) => blockText(out, block) ?? []);
   const details = sections
     .filter(({ level }) => out.isWide && level === 'detail')
-    .map(({ title, blocks }) => `${out.paint('bold', title)}\n${textsOf(blocks).join('\n\n')}`);
+    .map(({ title, blocks }) => ({ title, texts: textsOf(blocks) }))
+    .flatMap(({ title, texts }) => (texts.length === 0 ? [] : `${out.paint('bold', title)}\n${texts.join('\n\n')}`));
   const closing = [
     ...(headlineAt === 'end' ? headlineLines(out, headline) : []),
     ...(out.isWide || document.isAdviceProminent ? advice : []),
@@ -43,10 +44,10 @@ export function documentText(out: Output, document: ReportDocument, files: reado
 /** Returns the matrices of a table in its place, or with --wide before it. If one does not fit the terminal, the table stays. */
 function asShown(out: Output, block: Block): Block[] {
   if (block.kind !== 'table' || block.matrices === undefined) return [block];
-  const { tables, otherRows } = block.matrices;
+  const { tables, inTerminal } = block.matrices;
   if (!tables.every(({ table }) => fits(table, out.width + GAP, GAP))) return [block];
   if (out.isWide) return withMatrices([block]);
-  return [...titledBlocks(...tables), ...titledBlocks(otherRows).map((others) => ({ ...others, isWhole: block.isWhole ?? false }))];
+  return titledBlocks(...inTerminal).map((each) => ({ ...each, isWhole: block.isWhole ?? false }));
 }
 
 /** Returns the line that names the parameter of a matrix above its columns; nothing for another table. */
@@ -74,6 +75,7 @@ export function blockText(out: Output, block: Block): string | null {
       return titled(block.title, block.lines.map((line) => lineText(out, line)).join('\n'));
     case 'table':
       if (block.line !== undefined && !out.isWide) return block.line;
+      if (block.wide !== undefined && out.isWide) return block.wide && blockText(out, { ...block, ...block.wide, wide: undefined });
       return titled(
         block.isTitleShown ? block.title : undefined,
         [

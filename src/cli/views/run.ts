@@ -7,9 +7,10 @@ import { hasMeasurements } from '../../bench/analysis/verdict/run-verdict.ts';
 import type { ReportDocument } from '../../bench/report/document.ts';
 import { runRecords, runRows } from '../../bench/report/exports/csv.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
+import { withShownValue } from '../../bench/report/got.ts';
 import type { RunKind } from '../../bench/report/kinds/run-kind.ts';
 import { describeLosses } from '../../bench/report/loads/losses.ts';
-import { documentOf } from '../../bench/report/report.ts';
+import { documentOf, prepareRun } from '../../bench/report/report.ts';
 import { uncheckedLines } from '../../bench/report/verdict.ts';
 import { RUN_FILES } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
@@ -49,7 +50,8 @@ export function showRun(out: Output, view: RunView): CommandResult {
 export function runWarnings(result: RunResult, hasHeadline = false): string[] {
   const { findings = [] } = result;
   if (findings.some(({ kind }) => kind === 'interrupted')) return [];
-  const missed = findings.filter(({ kind }) => kind === 'missed_threshold');
+  const run = prepareRun(result);
+  const missed = findings.filter(({ kind }) => kind === 'missed_threshold').map((finding) => withShownValue(finding, run));
   const losses = hasHeadline ? null : describeLosses(result);
   return [
     ...(losses === null ? [] : [losses]),

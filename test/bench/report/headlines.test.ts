@@ -32,11 +32,7 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
     run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10 })] }),
   ],
-  [
-    /^Mean latency of a write: lowest \d+ ms at 10 keys and quorum 1 \(and in 1 more row\), highest \d+ ms at 10 keys and quorum 5 \(/,
-    grid([10, 100]),
-    run({}),
-  ],
+  [/^Mean latency of a write: between \d+ ms and \d+ ms\.$/, grid([10, 100]), run({})],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 

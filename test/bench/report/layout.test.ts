@@ -114,7 +114,7 @@ function crashInput(): ReportInput {
     rate: 10,
     override: () => ({ load: { ...loadFacts('crash quorum=3'), has_actions: true } }),
   });
-  const sweeps = [quorums('sweep'), crash];
+  const sweeps = [quorums('sweep', { writes: 100 }), crash];
   const beganMs = makeRun({ sweeps }).result.sweeps[1]!.results[0]!.began_ms;
   return inputOf({ sweeps, marks: [markOf('kill', 'kill n4', beganMs + 1000, beganMs + 9000)] });
 }
@@ -165,13 +165,13 @@ test.for<[string, SweptLab, string]>([
   expect(chartNames(inputOf({ sweeps: [sweep] })).join(' ')).toMatch(new RegExp(`^${names} time `));
 });
 
-test('the headline has the failed requests, and otherwise the result of a parity step', () => {
+test('the headline has the failed requests, and does not repeat the result of a parity step', () => {
   const headlineWith = (failShare: number, parity: Story['parity']): string =>
     headlineText(inputOf({ sweeps: [singleLoad('load', { ...SMALL, failShare: () => failShare })], ...(parity && { parity }) }).result);
   const step = [lookOf('check', 'looked', 9000, ['match', 'lag', 'unreachable'])];
   expect(headlineWith(0, undefined)).toBe('No write failed.');
   expect(headlineWith(1, step)).toBe('Failed writes: 30 of 30.');
-  expect(headlineWith(0, step)).toBe('At step "check", 1 of 3 followers matched the leader, and 1 could not be compared.');
+  expect(headlineWith(0, step)).toBe('No write failed.');
 });
 
 test('an unreliable mean has its mark and one note, and its mark in the title of the plot', () => {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import {
+  fullParityTable,
   mismatchTable,
   notComparedNotes,
   parityStepsTable,
@@ -118,7 +119,7 @@ test.each([5, 31])('a terminal of 80 columns shows the cells of %d followers wit
   const states = Array.from({ length: followers }, (_, i): State => ({ node: `follower${i + 1}`, status: 'lag', stale: 7 }));
   const terminal = { columns: 80 } as NodeJS.WriteStream & { fd: 1 } & { fd: 2 };
   const out = new Output({ format: 'table', color: 'never', isQuiet: false }, { stdout: terminal, stderr: terminal, env: {} });
-  const text = wholeTableText(out, parityTable(runWith(states, states), true)!.table);
+  const text = wholeTableText(out, fullParityTable(runWith(states, states), [], true)!.table);
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text.match(/7→7(?! means)/g)).toHaveLength(followers);
   expect(text).toContain('…1 is follower1');

@@ -35,9 +35,14 @@ function staleGrid(more: Partial<RunResult> = {}) {
   return { ...input, result: { ...result, ...more } };
 }
 
+function lostIn(own: number, isExact = true, later = 0): Partial<Row> {
+  const none = { lost: 0, is_exact: true };
+  return { lost: own, lost_writes: { own: { lost: own, is_exact: isExact }, later: { ...none, lost: later }, of_earlier_rows: none } };
+}
+
 const titlesIn = (text: string): string[] => text.split('\n\n').map((block) => /^[^:\n]*/.exec(block)![0]);
 
-test('without `metrics`, the terminal has the mean, the failures, one line of parity, and the extremes', () => {
+test('without `metrics`, the terminal has the mean, the failures, one line of parity, and the range', () => {
   expect(printed(grid().result, 'table', 80)).toMatchInlineSnapshot(`
     "Mean latency of a write in ms: 10 writes per load, 10 at a time, on 10 keys, 3
     followers, sqlite
@@ -56,8 +61,8 @@ test('without `metrics`, the terminal has the mean, the failures, one line of pa
 
     Parity: all followers matched the leader after each load.
 
-    Mean latency of a write: lowest 102 ms at delay 100 ms and quorum 2, highest 202
-    ms at delay 200 ms and quorum 1.
+    Mean latency of a write: between 102 ms and 202 ms.
+    10 writes failed in 1 of 6 rows.
     report   /runs/x/report.html
     "
   `);
@@ -71,8 +76,7 @@ test('a stale-reads step has its quorums as lines, and its read quorums as colum
          1  75 %  50 %
          2  25 %   0 %
 
-    Stale reads: lowest 0 % at quorum 2 and read quorum 2, highest 75 % at quorum 1
-    and read quorum 1.
+    Stale reads: between 0 % and 75 %.
     report   /runs/x/report.html
     "
   `);
@@ -83,7 +87,7 @@ test.each([
   [['failed_share'], ['Failed writes']],
   [
     ['rate', 'p95', 'p(95)'],
-    ['Throughput in writes/s', 'p95 latency of a write in ms', 'Failed writes'],
+    ['Failed writes', 'Throughput in writes/s', 'p95 latency of a write in ms'],
   ],
 ])('the metrics %j get the matrices %j', (metrics, titles) => {
   expect(titlesIn(printed(grid({ metrics }).result, 'table', 80)).slice(0, -1)).toEqual(titles);
@@ -114,14 +118,47 @@ test('the list stays with --wide, in Markdown and in a narrow terminal, and foll
 
 test('the loads of other steps keep their list and their sentence', () => {
   const text = printed(grid({ metrics: ['failed'] }, { hasOtherLoad: true }).result, 'table', 200);
-  expect(titlesIn(text).slice(0, 2)).toEqual(['Failed writes in "grid"', 'Failed writes in "one"']);
-  expect(text).toContain('\nFailed writes: none in "one".\n');
+  expect(titlesIn(text).slice(0, 2)).toEqual(['Failed writes in "one"', 'Failed writes in "grid"']);
+  expect(text).toContain('\nFailed writes: none in "one". 10 writes failed in 1 of 6 rows of "grid".\n');
 });
 
-test('the headline has the losses in one sentence, and then the claim in place of the extremes', () => {
-  const losses = { acknowledged: 50, lost: 5, is_exact: true, after: ['kill n1'] };
-  const { headline } = documentOf(grid({ shows: 'It works.', lost_writes: losses }, { override: () => ({ lost: 1 }) }));
-  expect(headline).toEqual({ text: '5 of 50 acknowledged writes were lost, after "kill n1".', reason: 'It works.' });
+test('the headline has the losses in one sentence, and then the claim in place of the range', () => {
+  const losses = { acknowledged: 50, lost: 4, is_exact: true, after: ['kill n1'] };
+  const override = ({ quorum }: Row): Partial<Row> => lostIn(quorum === 3 ? 0 : 1);
+  const { headline } = documentOf(grid({ metrics: ['lost'], shows: 'It works.', lost_writes: losses }, { override }));
+  expect(headline).toEqual({ text: 'Lost: 4 of 50 writes in 4 of 6 rows.', reason: 'It works.' });
+});
+
+test('the range has the bound and the mark of any row', () => {
+  const unknown = (row: Row): Partial<Row> => lostIn(0, row.quorum !== 2);
+  expect(documentOf(grid({ metrics: ['lost'] }, { override: unknown })).headline.text).toBe('Lost writes: ≥0.');
+  const busy = ({ quorum }: Row): Partial<Row> => reliabilityOf(quorum === 3 ? [{ code: 'machine_busy' }] : []);
+  expect(documentOf(grid({}, { override: busy })).headline.text).toBe('Mean latency of a write: between 102 ms and 202 ms (?).');
+});
+
+test('a loss after the sweep names its row, and advises `after`', () => {
+  const total = { acknowledged: 50, lost: 3, is_exact: true, after: ['kill n1'] };
+  const override = ({ row }: Row): Partial<Row> => lostIn(0, true, row === 'grid delay=200 quorum=3' ? 3 : 0);
+  const { text, reason } = documentOf(grid({ metrics: ['lost'], lost_writes: total }, { override })).headline;
+  expect(`${text} ${reason}`).toMatch(
+    /^3 of 50 .* Lost after the sweep: 3 at delay 200 ms and quorum 3\. .* `after`\. 10 writes failed[^.]*\.$/,
+  );
+});
+
+test('a note counts its rows if there are more than three, and appears once', () => {
+  const override = ({ quorum }: Row): Partial<Row> => reliabilityOf(quorum < 3 ? [{ code: 'machine_busy' }] : []);
+  expect(printed(grid({}, { override, hasOtherLoad: true }).result, 'table', 200).match(/^\? [^:]*/gm)).toEqual(['? 4 of 7 rows']);
+});
+
+test('a sweep of the fraction of reads has a matrix of their latency', () => {
+  const lines = ['0.5', '1'].map((share) =>
+    quorumSweep({ ...SMALL, name: `mix read_share=${share}`, values: ['1', '2'], readShare: Number(share) }),
+  );
+  const { result } = makeRun({ expectations: [], sweeps: lines });
+  const sweeps = result.sweeps.map((each) => ({ ...each, sweep: { ...each.sweep, fixed: { read_share: each.name.split('=')[1]! } } }));
+  const text = printed({ ...result, sweeps }, 'table', 80);
+  expect(titlesIn(text).slice(0, 2)).toEqual(['Mean latency of a write in ms', 'Mean latency of a read in ms']);
+  expect(text.split('\n\n')[1]).toMatch(/^ +1 +[\d.]+ +[\d.]+$/m);
 });
 
 test.each([

@@ -29,7 +29,7 @@ test('a follower that is 1.5 s away makes a third of the reads stale, unless it 
   expect(three?.reads).toMatchObject({ stale: 0, fails: 0 });
   // The last load has no reads, and ends long before n4 has its writes.
   for (const row of [two, three, short]) expectLag(row, 'n4', 1_500);
-  expect(expectationsText(result)).toMatch(/✗ lag_max<100 \(sweep quorum=2: got >?\d+ at n4\)/);
+  expect(expectationsText(result)).toMatch(/✗ lag_max<100 \(sweep quorum=2: got ≥?[\d.]+ m?s(?: \(\?\))? at n4\)/);
 });
 
 test('a partition of 3 s gives a lag of about 3 s, and without a leader the reads go on and the lag has a gap', async () => {

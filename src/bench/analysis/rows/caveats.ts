@@ -86,8 +86,10 @@ const QUEUED = 'the clients saturate the processors, so the latency includes the
  */
 export function shownReasons(rows: readonly Reliability[]): (row: Reliability) => string[] {
   const advised = firstOverload(rows);
+  const all = rows.flatMap(({ caveats }) => caveats);
   return (row) => {
-    const shown = reasonsWhere(row, ({ code }) => code === advised || !isOverload(code));
+    const reasons = row.caveats.map((caveat, index) => sharedLateFault(caveat, all) ?? row.reasons[index] ?? '');
+    const shown = reasonsWhere({ ...row, reasons }, ({ code }) => code === advised || !isOverload(code));
     const ownOverload = firstOverload([row]);
     if (ownOverload === undefined || ownOverload === advised) return shown;
     // `throttled` comes first in `OVERLOAD_CODES`, so it is the advised kind whenever a row has it. This line only narrows the type.
@@ -95,6 +97,17 @@ export function shownReasons(rows: readonly Reliability[]): (row: Reliability) =
     const [problem] = OVERLOADS[ownOverload];
     return [...shown, problem];
   };
+}
+
+/** A fault that is late by another time in each row is one reason. Returns one sentence for all these rows; null for any other caveat. */
+function sharedLateFault(caveat: Caveat, all: readonly Caveat[]): string | null {
+  if (caveat.code !== 'late_fault') return null;
+  const timesMs = new Set(all.flatMap((each) => (each.code === 'late_fault' && each.action === caveat.action ? each.late_ms : [])));
+  return timesMs.size > 1 ? lateFaultText(caveat.action, `up to ${formatMs(Math.max(...timesMs))}`) : null;
+}
+
+function lateFaultText(action: string, time: string): string {
+  return `the load had ended ${time} before "${action}" was done, so it does not show the effect: use a longer load`;
 }
 
 type OverloadCode = 'throttled' | keyof typeof OVERLOADS;
@@ -140,7 +153,7 @@ function describeCaveat(caveat: Caveat): string {
     case 'slow_disk':
       return `the disk is slow, and every write waits for its fsync: ${caveat.command === undefined ? 'use longer delays, or set KVCTL_HOME to a faster disk' : `measure without it with \`${caveat.command}\``}`;
     case 'late_fault':
-      return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}" was done, so it does not show the effect: use a longer load`;
+      return lateFaultText(caveat.action, formatMs(caveat.late_ms));
     case 'short_delays':
       return caveat.is_queued ? QUEUED : OVERLOADS.short_delays.join(': ');
     case 'recorded':

@@ -158,7 +158,7 @@ function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun):
     const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
     return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
   }
-  const text = `expected ${expectation.threshold}, got ${explainGot(expectation, run)}`;
+  const text = describeMiss(expectation, run);
   if (expectation.was_suspended) return [findingAt(place, 'slow_machine', `${text}, because kvctl was suspended while requests waited`)];
   if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
@@ -184,12 +184,15 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
 }
 
+export function describeMiss(expectation: ExpectationResult, run: UnconcludedRun, got = describeGot(expectation)): string {
+  return `expected ${expectation.threshold}, got ${explainGot(expectation, run, got)}`;
+}
+
 /** Words the measured value of an expectation. Adds the cause of a missing value, or that only a bound of the value is known. */
-export function explainGot(expectation: ExpectationResult, run: UnconcludedRun): string {
+export function explainGot(expectation: ExpectationResult, run: UnconcludedRun, got = describeGot(expectation)): string {
   const { metrics, step } = resolveThreshold(expectation, run);
   const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
   const isMissingAfterLeaderChange = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
-  const got = describeGot(expectation);
   if (expectation.is_undecided) return `${got}; the true value may meet it, but kvctl measured only a bound`;
   return isMissingAfterLeaderChange ? `${got}, because the leader changed during the load` : got;
 }

@@ -13,6 +13,8 @@ import type { Row } from '../../analysis/schemas/result-schema.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 
+const MAX_NAMED_ROWS = 3;
+
 /** `storage_failed` has no entry, because a database gets this code for every error that kvctl cannot classify. */
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
   // A database also gets this code if its primary died while the write was under way.
@@ -96,11 +98,17 @@ function longDelayCause({ quorum_timeout: timeout }: Row, missed: readonly Row[]
   return timeout.advice === undefined ? `${cause}. Raise ${timeout.setting}` : `${cause}. To raise the timeout, ${timeout.advice}`;
 }
 
-/** Returns the notes about unreliable means, with each reason once and the rows that it concerns. */
-export function explainCaveats(sweeps: readonly SweepFacts[]): string[] {
+/**
+ * Returns the notes about unreliable means, with each reason once and the rows that it concerns. With `countsRows`, a note that concerns
+ * many rows gives only their number, because their cells have the mark.
+ */
+export function explainCaveats(sweeps: readonly SweepFacts[], { countsRows = false } = {}): string[] {
   const rows = sweeps.flatMap((facts) => facts.rows);
   const reasonsOf = shownReasons(rows);
   return [...new Set(rows.flatMap(reasonsOf))].map((reason) => {
+    const { length } = rows.filter((row) => reasonsOf(row).includes(reason));
+    if (countsRows && length > MAX_NAMED_ROWS)
+      return `${CAVEAT_MARK} ${length === rows.length ? 'All' : `${length} of`} ${rows.length} rows: ${reason}.`;
     const concerned = sweeps.flatMap((facts) => {
       const matching = facts.rows.filter((row) => reasonsOf(row).includes(reason));
       return matching.length === 0 ? [] : [{ sweep: facts.result.name, where: facts.name(matching) }];

@@ -42,6 +42,7 @@ function unseenPartOf(block: Block, shown: Shown): Block[] {
   shown.tables.set(cells, notes);
   const { matrices } = block;
   const shortMatrices = matrices && {
+    ...matrices,
     tables: matrices.tables.map((each) => shortTable(each, shown)),
     otherRows: matrices.otherRows && shortTable(matrices.otherRows, shown),
   };

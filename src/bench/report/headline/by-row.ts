@@ -1,9 +1,9 @@
 /**
  * Words the values of one metric for the rows of a run, as in `Failed writes: none at quorums 1 and 2, 20 of 20 at quorum 3.` It never adds
- * up rows, because their sum describes no configuration.
+ * up the rows of a line, because their sum describes no configuration.
  *
  * A *line* is a set of rows that differ in one value: those of a sweep, or all loads that belong to no sweep. Of a step in which
- * several parameters vary, a sentence gives only the extremes.
+ * several parameters vary, a sentence gives only the range.
  */
 import { count, list } from '../../../lib/text.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
@@ -26,12 +26,6 @@ export interface Place {
 
 export interface PlacedValue {
   readonly place: Place;
-  readonly found: MetricValue | null;
-}
-
-interface ValueAt {
-  /** Like ` at delay 50 ms and quorum 2`. */
-  readonly where: string;
   readonly found: MetricValue | null;
 }
 
@@ -60,22 +54,47 @@ export function explainMetric(metric: ShownMetric, rows: readonly PlacedValue[])
 }
 
 /**
- * Returns one sentence with the lowest and the highest value of a step in which several parameters vary, and the first row that has each.
+ * Returns one sentence with the range of the values of a step in which several parameters vary. The range has the marks and the bounds of
+ * all values, also of those between its ends.
  * @param step like ` in "crash"`, or empty
  */
-export function explainExtremes(metric: ShownMetric, step: string, rows: readonly ValueAt[]): string {
-  const subject = metric.title + step;
-  const ranked = rows.flatMap(({ where, found }) => {
-    if (found === null) return [];
-    return { where, text: withMarks(valueText(metric, found), found), rank: metric.words?.indexOf(`${found.value}`) ?? rankOf(found) };
-  });
-  if (ranked.length === 0) return `${subject}: not measured.`;
-  const ranks = ranked.map(({ rank }) => rank);
-  const [lowest, highest] = [Math.min(...ranks), Math.max(...ranks)].map((extreme) => {
-    const [first, ...others] = ranked.filter(({ rank }) => rank === extreme);
-    return `${first?.text}${first?.where}${others.length === 0 ? '' : ` (and in ${count(others.length, 'more row')})`}`;
-  });
-  return lowest === highest ? `${subject}: ${lowest}.` : `${subject}: lowest ${lowest}, highest ${highest}.`;
+export function explainRange(metric: ShownMetric, step: string, values: readonly (MetricValue | null)[]): string {
+  const found = values.filter((value) => value !== null);
+  if (found.length === 0) return `${metric.title}${step}: not measured.`;
+  const ranked = found.filter(({ words }) => words === undefined);
+  const inWords = new Set(found.flatMap(({ words }) => words ?? []));
+  const range = [...(ranked.length === 0 ? [] : [rangeText(metric, ranked)]), ...inWords].join(', or ');
+  const marks = { isThin: found.some(({ isThin }) => isThin), isUnreliable: found.some(({ isUnreliable }) => isUnreliable) };
+  return `${metric.title}${step}: ${withMarks(range, marks)}.`;
+}
+
+/** If any value is a lower bound, the range may end higher, so its upper end gets `≥`. Likewise, its lower end gets `≤`. */
+function rangeText(metric: ShownMetric, values: readonly MetricValue[]): string {
+  const rank = (found: MetricValue): number => metric.words?.indexOf(`${found.value}`) ?? Number(found.value);
+  const sorted = values.toSorted((a, b) => rank(a) - rank(b));
+  const [lowest, highest] = [sorted[0], sorted.at(-1)] as [MetricValue, MetricValue];
+  const boundOn = (side: 'lower' | 'upper'): MetricValue['bound'] => values.find(({ bound }) => bound?.side === side)?.bound;
+  const low = valueText(metric, { value: lowest.value, bound: boundOn('upper') });
+  const high = valueText(metric, { value: highest.value, bound: boundOn('lower') });
+  if (valueText(metric, { value: lowest.value }) !== valueText(metric, { value: highest.value })) return `between ${low} and ${high}`;
+  return boundOn('lower') ? high : low;
+}
+
+/**
+ * Returns a sentence like `32 writes failed in 2 of 4 rows.` for a step in which several parameters vary; nothing if no request failed.
+ * @param failures the number of failed requests in each row that has sent any
+ */
+export function explainTotal(noun: string, rows: readonly { readonly step: string }[], failures: readonly MetricValue[]): string[] {
+  const failing = failures.filter(({ value }) => Number(value) > 0);
+  if (failing.length === 0) return [];
+  const total = failing.reduce((sum, { value }) => sum + Number(value), 0);
+  const isUnreliable = failures.some((each) => each.isUnreliable);
+  return [`${withMarks(count(total, noun), { isUnreliable })} failed${inRows(failing.length, rows.length, rows[0]?.step)}.`];
+}
+
+/** Returns words like ` in 2 of 4 rows`, or with the name of a step ` in 2 of 4 rows of "crash"`. */
+export function inRows(affected: number, all: number, step = ''): string {
+  return ` in ${affected === all ? 'all' : `${affected} of`} ${all} rows${step === '' ? '' : ` of "${step}"`}`;
 }
 
 /** An outage in words has not ended, and so is longer than any other. */

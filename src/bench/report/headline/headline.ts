@@ -1,8 +1,10 @@
 /**
  * The headline of a run with loads. It states facts in a fixed order: the failure, the lost writes, the claim of the file, and then the
  * first metric that the file names. If it names none, these follow instead: the outages, the latency of each steady sweep of the quorum,
- * and the failed and stale requests. A step in which several parameters vary gets only the extremes of the first metric, unless the claim
- * is shown.
+ * and the failed and stale requests. A step in which several parameters vary gets only the range of the first metric, unless the claim is
+ * shown.
+ *
+ * Invariant: the headline names any lost writes. It also names any outage and any failed requests, unless it has the claim.
  */
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
@@ -21,14 +23,14 @@ import { hasWrites } from '../loads/exposure.ts';
 import { distinctSweeps, inStep, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
 import { wholeMeasurement } from '../loads/load-measurements.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
-import { crossedSteps, whereAmong, withoutCrossedSteps } from '../loads/matrix.ts';
+import { crossedSteps, withoutCrossedSteps } from '../loads/matrix.ts';
 import { explainCrossedStaleSteps, explainStaleSteps } from '../loads/stale-reads.ts';
 import { failureSentences, mayShowClaim } from '../loads/verdict.ts';
 import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { explainExtremes, explainMetric } from './by-row.ts';
+import { explainMetric, explainRange } from './by-row.ts';
 import { explainOutages } from './outages.ts';
-import { explainNoFailures, explainRequests, valuesOfLoads } from './requests.ts';
+import { explainFailedRequests, explainNoFailures, explainRequests, valuesOfLoads } from './requests.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
 
@@ -36,34 +38,48 @@ type LabelledLoads = readonly LabelledLoad[];
 const MAX_PARITY_STEPS = 3;
 
 export function loadsHeadline(run: Run): Headline {
-  const crossed = crossedSteps(labelledLoads(run));
-  const loads = withoutCrossedSteps(labelledLoads(run));
+  const loads = labelledLoads(run);
   const failures = failureOf(run);
   const claim = failures.length === 0 && run.shows !== undefined && mayShowClaim(run) ? [run.shows] : [];
   const losses = lossSentences(run, loads);
   const [first] = run.metrics ?? [];
+  // If the lost writes have their sentence, the metric `lost` needs no other.
+  const isAnswered = first !== undefined && findRowMetric(first) === rowMetric('lost') && losses.length > 0;
+  const ranges = claim.length > 0 || isAnswered ? [] : explainRanges(first, run, loads);
+  const uncrossed = withoutCrossedSteps(loads);
   const results =
     first === undefined
       ? [
           ...explainOutages(loads, run.marks),
           ...explainUnknownLosses(run, loads),
-          ...explainQuorumSweeps(run, loads),
+          ...explainQuorumSweeps(run, uncrossed),
           ...explainRequests(run, loads),
         ]
-      : explainFirstMetric(first, run, loads, losses.length > 0);
-  const extremes = claim.length > 0 ? [] : [...explainCrossedLoads(first ?? 'mean', crossed), ...explainCrossedStaleSteps(run, first)];
-  const facts = [...failures, ...losses, ...claim, ...extremes, ...results];
+      : [
+          ...(isAnswered ? [] : explainFirstMetric(first, run, uncrossed)),
+          ...(claim.length > 0 ? [] : explainOtherFailures(first, run, loads)),
+        ];
+  const facts = [...failures, ...losses, ...claim, ...ranges, ...results];
   const headline = headlineFrom(facts.length > 0 ? facts : explainUneventfulRun(run));
   return failures.length === 0 ? headline : { ...headline, isBad: run.verdict !== 'interrupted' };
 }
 
-function explainCrossedLoads(name: string, steps: readonly LabelledLoads[]): string[] {
-  return steps.flatMap((loads) => {
+/** Returns a sentence for each step in which several parameters vary. */
+function explainRanges(first: string | undefined, run: Run, all: LabelledLoads): string[] {
+  const name = first ?? 'mean';
+  const ofLoads = crossedSteps(all).flatMap((loads) => {
     const metric = findRowMetric(name === 'mean' && !loads.some(hasWrites) ? 'reads_mean' : name);
     if (metric === undefined) return [];
-    const values = loads.map((load) => ({ where: whereAmong(loads, load), found: readMetric(metric, wholeMeasurement(load)) }));
-    return explainExtremes(metric, inStep(loads), values);
+    const values = loads.map((load) => readMetric(metric, wholeMeasurement(load)));
+    return explainRange(metric, inStep(loads), values);
   });
+  return [...ofLoads, ...explainCrossedStaleSteps(run, first)];
+}
+
+/** Returns the outages and the failed requests that the sentence about the first metric does not give. */
+function explainOtherFailures(first: string, run: Run, loads: LabelledLoads): string[] {
+  const isOfOutages = findRowMetric(first) === rowMetric('gap');
+  return [...(isOfOutages ? [] : explainOutages(loads, run.marks)), ...explainFailedRequests(run, loads, first)];
 }
 
 /** For a benchmark of one engine, the verdict says why it failed. */
@@ -73,15 +89,15 @@ function failureOf(run: Run): readonly string[] {
 }
 
 export function explainLossesAndOutages(run: Run): string[] {
-  const loads = withoutCrossedSteps(labelledLoads(run));
+  const loads = labelledLoads(run);
   return [...lossSentences(run, loads), ...explainOutages(loads, run.marks), ...explainUnknownLosses(run, loads)];
 }
 
-/** The lost writes, and the mean in a steady sweep of the quorum, have their own sentences. */
-function explainFirstMetric(name: string, run: Run, loads: LabelledLoads, hasLosses: boolean): string[] {
+/** The mean in a steady sweep of the quorum has its own sentence. */
+function explainFirstMetric(name: string, run: Run, loads: LabelledLoads): string[] {
   const metric = findRowMetric(name);
   const ofSteps = explainStaleSteps(run, name);
-  if (metric === undefined || (metric === rowMetric('lost') && hasLosses)) return ofSteps;
+  if (metric === undefined) return ofSteps;
   if (metric !== rowMetric('mean')) return [...explainMetric(metric, valuesOfLoads(metric, loads)), ...ofSteps];
   const sweeps = steadyQuorumSweeps(run, loads);
   const others = loads.filter(({ sweep }) => !sweeps.includes(sweep));
@@ -110,11 +126,11 @@ function explainQuorumSweeps(run: Run, loads: LabelledLoads): string[] {
   ]);
 }
 
-/** Returns the results of the `parity` steps, or else that no request failed. */
+/** Returns that no request failed. A run without loads has the results of its `parity` steps instead, which nothing else sums up. */
 function explainUneventfulRun(run: Run): string[] {
   // The moment `looked` marks a comparison that a `parity` step has made.
   const comparisons = run.parity.filter(({ moment, rows }) => moment === 'looked' && rows.length > 0);
-  if (comparisons.length > 0) return comparisons.slice(-MAX_PARITY_STEPS).map(describeParity);
+  if (comparisons.length > 0 && run.loads.length === 0) return comparisons.slice(-MAX_PARITY_STEPS).map(describeParity);
   const requests = explainNoFailures(run);
   return requests.length === 0 && isScenario(run) && run.steps.length > 0 ? ['The scenario ran to its end.'] : requests;
 }

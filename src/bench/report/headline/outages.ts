@@ -10,7 +10,9 @@ import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { msRange } from '../format.ts';
 import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
 import { marksInLoad } from '../loads/load-measurements.ts';
+import { crossedSteps } from '../loads/matrix.ts';
 import { withMarks } from '../metric-text.ts';
+import { inRows } from './by-row.ts';
 
 /** A sentence gives the range of more outages than this. The table has each of them. */
 const MAX_OUTAGES = 5;
@@ -24,15 +26,19 @@ interface ShownOutage {
   readonly when: string;
 }
 
-/** Returns for each step a sentence about its outages that did not end, and one about those that did. */
+/** Returns for each step a sentence about its outages that did not end, and one about those that did. A matrix gets only one. */
 export function explainOutages(loads: readonly LabelledLoad[], marks: readonly Mark[]): string[] {
   return [...Map.groupBy(loads, ({ step }) => step)].flatMap(([step, loadsOfStep]) => {
     const outages = findOutages(loadsOfStep, marks);
     const unended = outages.filter(({ hasEnded }) => !hasEnded);
     const ended = outages.filter(({ hasEnded }) => hasEnded);
     const clauses: string[] = [];
-    if (unended.length > 0) clauses.push(describeUnended(unended, loadsOfStep.length));
-    if (ended.length > 0) clauses.push(describeEnded(ended, loadsOfStep.length));
+    if (crossedSteps(loadsOfStep).length > 0) {
+      if (outages.length > 0) clauses.push(describeWorst(unended, ended, loadsOfStep.length));
+    } else {
+      if (unended.length > 0) clauses.push(describeUnended(unended, loadsOfStep.length));
+      if (ended.length > 0) clauses.push(describeEnded(ended, loadsOfStep.length));
+    }
     return clauses.map((clause) => (step === '' ? `${capitalised(clause)}.` : `In "${step}", ${clause}.`));
   });
 }
@@ -47,6 +53,16 @@ function findOutages(loads: readonly LabelledLoad[], marks: readonly Mark[]): Sh
       return { load, ms: outage.ms, hasEnded: outage.ended_in !== null, when };
     }),
   );
+}
+
+/** Words the outages of a step in which several parameters vary: that writes did not resume, or else the longest outage. */
+function describeWorst(unended: readonly ShownOutage[], ended: readonly ShownOutage[], rowCount: number): string {
+  const outages = unended.length > 0 ? unended : ended;
+  const rows = inRows(new Set(outages.map(({ load }) => load)).size, rowCount);
+  if (unended.length > 0) return joinWords(['writes did not resume', commonTime(unended)]) + rows;
+  const longestMs = Math.max(...ended.map(({ ms }) => ms));
+  const length = lengthText(ended.map((outage) => ({ ...outage, ms: longestMs })));
+  return joinWords(['writes had an outage of', ended.length > 1 ? 'up to' : '', length, commonTime(ended)]) + rows;
 }
 
 /** Words outages that lasted until the end of their loads. It gives no length, which would only say how long the load was. */

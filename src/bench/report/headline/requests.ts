@@ -1,35 +1,49 @@
-/** Words the failed requests and the stale reads of a run that names no metrics. */
+/** Words the failed requests and the stale reads of a run. */
 
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
-import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { findRowMetric, isAmong, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { hasOnlyReads, mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
 import { wholeMeasurement } from '../loads/load-measurements.ts';
+import { crossedSteps, withoutCrossedSteps } from '../loads/matrix.ts';
 import { explainStaleSteps, staleFailures } from '../loads/stale-reads.ts';
-import { explainMetric, type PlacedValue, placeOf } from './by-row.ts';
+import { explainMetric, explainTotal, type PlacedValue, placeOf } from './by-row.ts';
 
 export function valuesOfLoads(metric: RowMetric, loads: readonly LabelledLoad[]): PlacedValue[] {
   return loads.map((load) => ({ place: placeOf(load), found: readMetric(metric, wholeMeasurement(load)) }));
 }
 
-/** Returns a sentence for each kind of request of which some failed, and one about the stale reads if any read can be stale. */
-export function explainRequests(run: Run, loads: readonly LabelledLoad[] = labelledLoads(run)): string[] {
-  const failures = ['failed', 'reads_failed'].map(rowMetric).flatMap((metric) => {
-    const lines = Map.groupBy(valuesOfLoads(metric, loads), ({ place }) => place.line);
+/**
+ * Returns a sentence for each kind of request of which some failed.
+ * @param worded the name of a metric whose value in each row another sentence gives
+ */
+export function explainFailedRequests(run: Run, loads: readonly LabelledLoad[], worded = ''): string[] {
+  const wordedMetric = findRowMetric(worded);
+  const ofLoads = Object.entries({ failed: 'write', reads_failed: 'read' }).flatMap(([name, noun]) => {
+    const metric = rowMetric(name);
+    const totals = crossedSteps(loads).flatMap((rows) => {
+      const values = valuesOfLoads(metric, rows).flatMap(({ found }) => found ?? []);
+      return explainTotal(noun, rows, values);
+    });
+    if (wordedMetric !== undefined && isAmong(metric, [wordedMetric])) return totals;
+    const lines = Map.groupBy(valuesOfLoads(metric, withoutCrossedSteps(loads)), ({ place }) => place.line);
     const withFailures = [...lines.values()].filter((line) => line.some(({ found }) => found?.value));
-    return explainMetric(
-      metric,
-      withFailures.flat().filter(({ found }) => found?.counts?.trials),
-    );
+    const withRequests = withFailures.flat().filter(({ found }) => found?.counts?.trials);
+    return [...explainMetric(metric, withRequests), ...totals];
   });
+  return [...ofLoads, ...staleFailures(run)];
+}
+
+/** Returns the sentences about the failed requests, and one about the stale reads if any read can be stale. */
+export function explainRequests(run: Run, loads: readonly LabelledLoad[] = labelledLoads(run)): string[] {
   const stale = rowMetric('reads_stale_share');
   const judged = valuesOfLoads(
     stale,
-    loads.filter(({ rows }) => rows.some(mayHaveStaleReads)),
+    withoutCrossedSteps(loads).filter(({ rows }) => rows.some(mayHaveStaleReads)),
   ).filter(({ found }) => found);
-  return [...failures, ...staleFailures(run), ...explainMetric(stale, judged), ...explainStaleSteps(run), ...explainGets(run)];
+  return [...explainFailedRequests(run, loads), ...explainMetric(stale, judged), ...explainStaleSteps(run), ...explainGets(run)];
 }
 
 /** Returns the result of a run in which nothing failed; nothing without requests. */

@@ -8,7 +8,7 @@
 import { capitalised, list } from '../../../lib/text.ts';
 import { driveCacheCaveat, traitsOf } from '../../../traits/traits.ts';
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
-import type { Load, Run } from '../../analysis/loads.ts';
+import type { Run } from '../../analysis/loads.ts';
 import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -33,7 +33,7 @@ import type { RunInput } from '../input.ts';
 import { distinctSweeps, isFault, isSteady, labelledLoads } from '../loads/labels.ts';
 import { loadCharts } from '../loads/load-charts.ts';
 import { loadTable, namedTable, phasesTable } from '../loads/load-table.ts';
-import { crossedSteps, matrixSteps } from '../loads/matrix.ts';
+import { crossedSteps } from '../loads/matrix.ts';
 import { outageTable } from '../loads/outage-table.ts';
 import { staleBlocks, staleSections } from '../loads/stale-reads.ts';
 import { timeChart } from '../loads/timelines.ts';
@@ -43,15 +43,15 @@ import { explainReordering, totalReordering } from '../race.ts';
 import { hasCurve, isSwept, PARAMETERS } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
-import { parityLine } from '../tables/parity-notes.ts';
-import { briefParityTable, explainLag, faultlessParityLine, mismatchTable, parityStepsTable, parityTable } from '../tables/parity-table.ts';
+import { explainLag } from '../tables/parity-table.ts';
 import { failoverTable, quorumLegend } from '../tables/quorum-tables.ts';
 import { distortionNotes } from '../tables/read-notes.ts';
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, outOfOrderSection, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
+import { measuredSweeps, outOfOrderSection, readsBlocks, sweepSection } from './loads.ts';
+import { parityLayout } from './parity.ts';
 import { settingBlocks } from './settings.ts';
 
 export function clusterReport(run: Run): ReportKind {
@@ -186,10 +186,7 @@ function layOut(
   const crossed = distinctSweeps(crossedSteps(loads).flat());
   // No column that the scenario names is left out, so a narrow terminal splits the table.
   const first = named === null ? titledBlocks(table) : titledBlocks(named).map((block) => ({ ...block, isWhole: true }));
-  const hasParity = result.metrics?.includes('parity') ?? true;
-  const isParityBrief = isScenario(result) && (result.sweeps.length > 1 || result.loads.some(({ has_actions: hasActions }) => hasActions));
-  const parity = [...(hasParity ? firstParityBlocks(result, isParityBrief) : []), ...titledBlocks(mismatchTable(result))];
-  const allComparisons = titledBlocks(isParityBrief || !hasParity ? parityTable(result) : null, parityStepsTable(result));
+  const { first: parity, all: allComparisons } = parityLayout(result);
   const sections: ReportSection[] = [
     {
       title: 'Further metrics',
@@ -229,28 +226,6 @@ function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[], 
     },
   ];
   return parts.filter(({ blocks }) => blocks.length > 0);
-}
-
-function firstParityBlocks(result: Run, isBrief: boolean): Block[] {
-  const blocks = parityBlocks(result, isBrief ? briefParityTable(result) : parityTable(result));
-  const line = isScenario(result) && result.metrics === undefined ? parityInOneLine(result) : null;
-  // The first block is the parity of the loads.
-  return blocks.map((block, index) => (line === null || index > 0 ? block : { ...block, line }));
-}
-
-/** Returns null if the terminal needs the table. */
-function parityInOneLine(result: Run): string | null {
-  if (matrixSteps(labelledLoads(result)).length > 0) return parityLine(result) ?? faultlessParityLine(result);
-  return isParityIncidental(result) ? parityLine(result) : null;
-}
-
-/** Returns true for a scenario about faults, unless it asks for the parity: with a `parity` step, or a sweep of the quorum without actions. */
-function isParityIncidental({ marks, steps, loads }: Run): boolean {
-  const sweepsQuorum = ({ sweep }: Load): boolean =>
-    isSwept(sweep) && (sweep.sweep.parameter === 'quorum' || 'quorum' in (sweep.sweep.fixed ?? {}));
-  return (
-    marks.some(isFault) && !steps.some(({ kind }) => kind === 'parity') && !loads.some((load) => sweepsQuorum(load) && !load.has_actions)
-  );
 }
 
 /** @param isExplained true if a part of the report explains the latency of this sweep */

@@ -7,9 +7,10 @@ import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { Metric } from '../../analysis/metrics/metric.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/schemas/result-schema.ts';
-import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/verdict/run-verdict.ts';
+import { resolveThreshold, worstNodeOf } from '../../analysis/verdict/run-verdict.ts';
 import { statedExpectations } from '../../analysis/verdict/step-checks.ts';
 import { type Block, type Headline, type ReportDocument, type ReportSection, type Terms, type TonedLine, tableBlock } from '../document.ts';
+import { gotText } from '../got.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../tables/run-tables.ts';
 
@@ -76,16 +77,16 @@ function unmeasuredMetrics(expectation: ExpectationResult, run: Run): readonly M
 }
 
 /** Names a single subject with its value, and counts several. */
-function subjectsText(expectations: readonly ExpectationResult[], { steps }: Run): string {
+function subjectsText(expectations: readonly ExpectationResult[], run: Run): string {
   const [first, second] = expectations;
-  if (first !== undefined && second === undefined) return `${first.step}: got ${describeGot(first)}`;
+  if (first !== undefined && second === undefined) return `${first.step}: got ${gotText(first, run)}`;
   // A step of the kind `measure` is a row.
-  const isSingleStep = (name: string): boolean => steps.some(({ step, kind }) => step === name && kind !== 'measure');
+  const isSingleStep = (name: string): boolean => run.steps.some(({ step, kind }) => step === name && kind !== 'measure');
   const byNoun = Map.groupBy(expectations, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
   return [...byNoun].map(([noun, { length }]) => count(length, noun)).join(' and ');
 }
 
-export function expectationSection(result: RunResult): ReportSection {
+export function expectationSection(result: Run): ReportSection {
   const blocks = statedExpectations(result).length === 0 ? [] : [tableBlock(expectationsTable(result), 'One row per expectation')];
   return { title: 'Expectations of each row', level: 'reference', blocks };
 }

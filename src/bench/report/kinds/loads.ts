@@ -1,6 +1,5 @@
 /** The parts of a report that every run with loads has: the reads, the parity table, and the details of each sweep. */
 
-import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { type Chart, chart } from '../charts/chart.ts';
@@ -11,7 +10,7 @@ import type { RunInput } from '../input.ts';
 import { explainReordering, explainWrongValues, reorderingTable, totalReordering } from '../race.ts';
 import { hasCurve } from '../sweep.ts';
 import { detailsTable } from '../tables/details-table.ts';
-import { notComparedNotes, parityStepsTable, parityTable } from '../tables/parity-table.ts';
+import { differingSteps, notComparedNotes, parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { readsTable } from '../tables/reads-table.ts';
 import type { TitledTable } from '../tables/table.ts';
 
@@ -28,21 +27,14 @@ export function readsBlocks(result: RunResult): Block[] {
   return titledBlocks(readsTable(result));
 }
 
-/**
- * Returns the parity after each load, and the parity at `parity` steps unless it adds nothing. A narrow terminal splits these tables,
- * because no follower may be left out.
- */
+/** Returns at most one table. A narrow terminal splits it, because no follower may be left out. */
 export function parityBlocks(result: Run, tableOfLoads: TitledTable | null = parityTable(result)): Block[] {
-  // A comparison that a `parity` step has made is stored with the moment `looked`.
-  const stepComparisons = result.parity.filter(({ moment }) => moment === 'looked');
-  const areAllStepsInSync = stepComparisons.every(({ rows }) => rows.every(hasCaughtUp));
-  // If all followers were in sync at these steps, the steps need no table, provided that the report says so elsewhere. It does in the notes
-  // of `tableOfLoads`, and in the list of responses that a scenario without measurements gets.
-  const isOutcomeShownElsewhere = tableOfLoads !== null || result.loads.length + result.stale_reads.length === 0;
-  const tableOfSteps = areAllStepsInSync && isOutcomeShownElsewhere ? null : parityStepsTable(result);
+  // A scenario without measurements lists the responses of its steps, which say that all followers matched.
+  const isListed = result.loads.length + result.stale_reads.length === 0 && differingSteps(result).length === 0;
+  const table = tableOfLoads ?? (isListed ? null : parityStepsTable(result));
   // A table of the loads has these sentences as its notes.
   const notCompared = tableOfLoads === null ? textBlocks(...notComparedNotes(result).map((note) => `Parity: ${note}`)) : [];
-  return [...notCompared, ...titledBlocks(tableOfLoads, tableOfSteps).map((block) => ({ ...block, isWhole: true }))];
+  return [...notCompared, ...titledBlocks(table).map((block) => ({ ...block, isWhole: true }))];
 }
 
 interface OutOfOrderOptions {

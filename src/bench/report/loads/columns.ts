@@ -61,6 +61,7 @@ const MAY_BE_DOWN = {
 } as const;
 
 const GAP = rowMetric('gap');
+const READ_PARAMETERS = ['read_share', 'read_from', 'read_quorum'] as const;
 const NOISE_MARK = '~';
 const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above by no more than noise`;
 
@@ -169,14 +170,24 @@ export function plannedColumns(lines: readonly Line[], groups: readonly ColumnGr
   return shown.map((column) => (hasFailures && column.priority !== undefined ? { ...column, isBrief: false } : column));
 }
 
-/** Returns the planned columns that become a matrix: the mean, and each kind of failure that occurred. */
+/** A percentile of too few requests is only the slowest request. If no line has more, its column needs --wide, and so does its note. */
+export function withoutThinColumns(columns: readonly LoadColumn[], lines: readonly Line[]): LoadColumn[] {
+  const isThin = ({ metric, value, isThin: isThinIn }: LoadColumn): boolean =>
+    metric?.percentile !== undefined && lines.every((line) => isThinIn?.(line) || !value(line));
+  return columns.map((column) => (isThin(column) ? { ...column, priority: 'wide' } : column));
+}
+
+/** Returns the planned columns that become a matrix: the means of the requests that the step is about, and each failure that occurred. */
 export function matrixColumns(lines: readonly Line[]): LoadColumn[] {
-  const planned = plannedColumns(lines, ['reads']).filter((column) => ROW_METRICS.some((each) => each === column.metric));
+  const loads = lines.map(({ load }) => load);
+  const isAboutReads = loads.some((load) => !hasWrites(load) || (hasReads(load) && READ_PARAMETERS.some((name) => name in load.swept)));
+  const means = [...(loads.some(hasWrites) ? [planned('mean')] : []), ...(isAboutReads ? [planned('reads_mean')] : [])];
+  const columns = plannedColumns(lines, ['reads']).filter((column) => ROW_METRICS.some((each) => each === column.metric));
   const hasOccurred = ({ metric, value }: LoadColumn): boolean => {
     if (metric === GAP) return lines.some(value);
     return metric?.isClientFailure === true && lines.some((line) => readMetric(metric, line)?.value);
   };
-  return [...planned.filter(({ metric }) => metric === rowMetric('mean')), ...planned.filter(hasOccurred)];
+  return [...means, ...columns.filter(hasOccurred)];
 }
 
 /** Returns false if the title or a note gives the number of writes of this load, and the load has sent as many. */

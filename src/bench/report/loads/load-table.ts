@@ -18,6 +18,7 @@ import {
 } from '../../analysis/conditions.ts';
 import { isDisturbed, type Run } from '../../analysis/loads.ts';
 import { canChange } from '../../analysis/metrics/marks.ts';
+import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
 import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { BenchResult, Phase, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
@@ -29,8 +30,17 @@ import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
 import { hasCurve, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { CAVEAT_MARK, type Matrices, type Table, type TitledTable, tableOf, withNotesAtEnd } from '../tables/table.ts';
-import { type ColumnGroup, type Line, type LoadColumn, matrixColumns, namedColumns, plannedColumns, withJudgedColumns } from './columns.ts';
+import { CAVEAT_MARK, type Matrices, mainColumns, type Table, type TitledTable, tableOf, withNotesAtEnd } from '../tables/table.ts';
+import {
+  type ColumnGroup,
+  type Line,
+  type LoadColumn,
+  matrixColumns,
+  namedColumns,
+  plannedColumns,
+  withJudgedColumns,
+  withoutThinColumns,
+} from './columns.ts';
 import { hasWrites } from './exposure.ts';
 import {
   conditionIn,
@@ -75,11 +85,14 @@ export function loadTable(run: Run, groups: readonly ColumnGroup[] = [], legend:
   const isOfWrites = all.some(({ load }) => hasWrites(load));
   const lines = isOfWrites ? all : all.map(withLatencyOfReads);
   const subject = isOfWrites ? 'Latency in ms' : 'Latency of reads in ms';
-  const listOf = (listed: readonly Line[], place = '', first = legend): TitledTable => {
-    const notes = [...first, ...sweepNotes(sweepsOf(listed)), ...meanNotes(listed)];
-    return titledTable(run, subject + place, listed, { values: plannedColumns(listed, groups), notes });
+  const isShortened = isScenario(run) && run.metrics === undefined;
+  const valuesOf = (listed: readonly Line[]): LoadColumn[] =>
+    isShortened ? withoutThinColumns(plannedColumns(listed, groups), listed) : plannedColumns(listed, groups);
+  const notes = [...legend, ...sweepNotes(sweepsOf(lines), { countsRows: isScenario(run) }), ...meanNotes(lines)];
+  return {
+    ...titledTable(run, subject, lines, { values: valuesOf(lines), notes }),
+    matrices: matricesOf(run, lines, { subject, valuesOf, columnsOf: matrixColumns, named: [], legend, failures: true }),
   };
-  return { ...listOf(lines), matrices: matricesOf(run, lines, { columnsOf: matrixColumns, listOf, legend, failures: true }) };
 }
 
 /** Returns the table with the columns of the field `metrics`; null if it names no metric of a load. Expected failures get no note. */
@@ -89,48 +102,71 @@ export function namedTable(run: Run, legend: readonly string[]): TitledTable | n
   if (run.loads.length === 0 || subject === undefined) return null;
   const { findings = [] } = run;
   const lines = linesOf(run);
-  const columnsOf = (listed: readonly Line[]): LoadColumn[] => namedColumns(listed, named, findings);
+  const valuesOf = (listed: readonly Line[]): LoadColumn[] => namedColumns(listed, named, findings);
   const failures = unacceptedFindings(findings).some(({ kind }) => kind === 'failed_writes');
-  const listOf = (listed: readonly Line[], place = '', first = legend): TitledTable => {
-    const values = columnsOf(listed);
-    return titledTable(run, subject + place, listed, { values, notes: [...first, ...notesOn(values, listed, failures)] });
+  const values = valuesOf(lines);
+  return {
+    ...titledTable(run, subject, lines, { values, notes: [...legend, ...notesOn(values, lines, failures)] }),
+    matrices: matricesOf(run, lines, { subject, valuesOf, columnsOf: valuesOf, named, legend, failures }),
   };
-  return { ...listOf(lines), matrices: matricesOf(run, lines, { columnsOf, listOf, legend, failures }) };
 }
 
 interface MatrixLayout {
+  /** The title and the columns of the list of the lines that are in no matrix. */
+  readonly subject: string;
+  readonly valuesOf: (lines: readonly Line[]) => readonly LoadColumn[];
   /** Each column of a step's lines becomes a matrix. */
   readonly columnsOf: (lines: readonly Line[]) => readonly LoadColumn[];
-  /** Makes the list of some lines, with `place` in its title, and these first notes. */
-  readonly listOf: (lines: readonly Line[], place: string, legend: readonly string[]) => TitledTable;
+  /** The metrics of the field `metrics`. */
+  readonly named: readonly RowMetric[];
   readonly legend: readonly string[];
   /** True if a note says why writes failed. */
   readonly failures: boolean;
 }
 
-/** Returns undefined unless a step of a scenario sweeps two parameters. The first matrix of a step has its conditions. */
-function matricesOf(run: Run, lines: readonly Line[], { columnsOf, listOf, legend, failures }: MatrixLayout): Matrices | undefined {
+/** Returns undefined unless a step of a scenario sweeps two parameters. */
+function matricesOf(run: Run, lines: readonly Line[], layout: MatrixLayout): Matrices | undefined {
+  const { subject, valuesOf, columnsOf, named, legend, failures } = layout;
   const loads = lines.flatMap((line) => (line.phase ? [] : { ...line, step: line.load.step, swept: line.load.swept }));
-  const steps = isScenario(run) ? matrixSteps(loads) : [];
+  const steps = (isScenario(run) ? matrixSteps(loads) : []).map((rows) => ({ rows, columns: columnsOf(rows) }));
   if (steps.length === 0) return undefined;
-  const tables = steps.flatMap((ofStep, stepIndex) => {
-    const columns = columnsOf(ofStep);
-    const place = inStep(ofStep.map(({ load }) => load));
-    const matrices = columns.map((column, index): TitledTable => {
-      const subject = matrixSubject(column, ofStep) + place;
-      const table = matrixOf(ofStep, { ...column, notes: column.notesOn?.(ofStep) ?? [] });
-      return { ...(index === 0 ? titledTable(run, subject, ofStep, { values: [], notes: [] }) : { title: subject }), table };
-    });
-    return withNotesAtEnd(matrices, [...(stepIndex === 0 ? legend : []), ...notesOn(columns, ofStep, failures)]);
+  const tables = steps.flatMap(({ rows, columns }, index) =>
+    withNotesAtEnd(matricesOfStep(run, rows, columns), [...(index === 0 ? legend : []), ...notesOn(columns, rows, failures)]),
+  );
+  const others = lines.filter(({ load }) => !steps.some(({ rows }) => rows[0]?.step === load.step));
+  const values = others.length === 0 ? [] : valuesOf(others);
+  const listOfOthers = (notes: readonly string[]): TitledTable[] =>
+    others.length === 0 ? [] : [titledTable(run, subject + inStep(others.map(({ load }) => load)), others, { values, notes })];
+
+  const isNamed = ({ metric, heading }: LoadColumn): boolean => named.some((each) => each === metric && each.heading === heading);
+  const namedLast = (columns: readonly LoadColumn[]): LoadColumn[] => columns.toSorted((a, b) => Number(isNamed(a)) - Number(isNamed(b)));
+  const list = listOfOthers([]).map((each) => ({ ...each, table: mainColumns(each.table) }));
+  const matrices = steps.flatMap(({ rows, columns }) => matricesOfStep(run, rows, namedLast(columns)));
+  const ordered = named.length === 0 ? [...matrices, ...list] : [...list, ...matrices];
+  const allColumns = [...values, ...steps.flatMap(({ columns }) => columns)];
+  return {
+    tables,
+    otherRows: listOfOthers(notesOn(values, others, failures))[0] ?? null,
+    inTerminal: withNotesAtEnd(ordered, [...legend, ...notesOn(allColumns, lines, failures)]),
+  };
+}
+
+/** Returns a matrix for each column. The first one has the conditions of the step. */
+function matricesOfStep(
+  run: Run,
+  rows: readonly (Line & Pick<LabelledLoad, 'step' | 'swept'>)[],
+  columns: readonly LoadColumn[],
+): TitledTable[] {
+  return columns.map((column, index) => {
+    const subject = matrixSubject(column) + inStep(rows);
+    const table = matrixOf(rows, { ...column, notes: column.notesOn?.(rows) ?? [] });
+    return { ...(index === 0 ? titledTable(run, subject, rows, { values: [], notes: [] }) : { title: subject }), table };
   });
-  const others = lines.filter(({ load }) => !steps.some(([first]) => first?.step === load.step));
-  return { tables, otherRows: others.length === 0 ? null : listOf(others, inStep(others.map(({ load }) => load)), []) };
 }
 
 /** The cells of a latency and of a rate have no unit, so the title has it. */
-function matrixSubject({ metric, heading }: LoadColumn, lines: readonly Line[]): string {
-  const isOfReads = metric === rowMetric('mean') && lines.some(({ writes, mean_ms: meanMs }) => writes === 0 && meanMs != null);
-  const { title = heading, isLatency, unit } = (isOfReads ? rowMetric('reads_mean') : metric) ?? {};
+function matrixSubject({ metric, heading }: LoadColumn): string {
+  const { title = heading, isLatency, unit } = metric ?? {};
   if (unit === 'per second') return `${title} in ${heading}`;
   return isLatency ? `${title} in ms` : title;
 }
@@ -142,7 +178,7 @@ function notesOn(columns: readonly LoadColumn[], lines: readonly Line[], failure
   const withShownCaveats = (row: Row): Row => withCaveatsWhere(row, ({ code }) => metrics.some((metric) => canChange(code, metric)));
   const sweeps = sweepsOf(lines).map((sweep) => ({ ...sweep, results: sweep.results.map(withShownCaveats) }));
   const hasLatency = metrics.some((metric) => canChange('failed_writes', metric));
-  return [...sweepNotes(sweeps, { failures, rowLocks: hasMean }), ...(hasLatency ? meanNotes(lines) : [])];
+  return [...sweepNotes(sweeps, { failures, rowLocks: hasMean, countsRows: true }), ...(hasLatency ? meanNotes(lines) : [])];
 }
 
 /** Returns null if no load has phases. */
@@ -281,10 +317,10 @@ function stepLines(loads: readonly LabelledLoad[], inColumns: readonly Condition
 }
 
 /** Explains row locks, failed writes, and why values are unreliable. */
-export function sweepNotes(sweeps: readonly BenchResult[], { failures = true, rowLocks = true } = {}): string[] {
+export function sweepNotes(sweeps: readonly BenchResult[], { failures = true, rowLocks = true, countsRows = false } = {}): string[] {
   const all = sweeps.map(analyseSweep);
   const causes = failures ? explainFailures({ rows: all.flatMap(({ rows }) => rows) }) : null;
-  const notes = [...new Set(rowLocks ? all.map(explainRowLocks) : []), causes, ...explainCaveats(all)];
+  const notes = [...new Set(rowLocks ? all.map(explainRowLocks) : []), causes, ...explainCaveats(all, { countsRows })];
   return notes.filter((note) => note !== null);
 }
 

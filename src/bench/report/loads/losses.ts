@@ -9,10 +9,11 @@ import { hasLost, lostIn, reportedSuccesses, withLoads } from '../../analysis/lo
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeUnreplicated } from '../../analysis/writes/loss-total.ts';
 import { lostText } from '../format.ts';
-import { describeRows, placeOf } from '../headline/by-row.ts';
+import { describeRows, inRows, type Place, placeOf } from '../headline/by-row.ts';
 import { withMarks } from '../metric-text.ts';
-import { isOneOfRows, type LabelledLoad, labelledLoads, whereClause } from './labels.ts';
+import { inStep, isOneOfRows, type LabelledLoad, labelledLoads, whereClause } from './labels.ts';
 import { marksInLoad } from './load-measurements.ts';
+import { crossedSteps, withoutCrossedSteps } from './matrix.ts';
 
 /** A sentence lists at most this many faults or loads. The tables have all of them. */
 const MAX_LISTED = 5;
@@ -75,7 +76,7 @@ function namedLoads({ lost_writes: total }: RunResult, loads: readonly LabelledL
 
 /** Returns a sentence like `Lost: 20 of 73 writes at quorum 0, none at quorum 1.` */
 function describeByLoad({ lost_writes: total }: RunResult, named: readonly LabelledLoad[], all: readonly LabelledLoad[]): string {
-  const rows = named.map((load) => {
+  const rows = withoutCrossedSteps(named).map((load) => {
     const place = placeOf(load);
     const losses = comparableLosses(load);
     const marks = marksInLoad('lost', load);
@@ -90,7 +91,19 @@ function describeByLoad({ lost_writes: total }: RunResult, named: readonly Label
   const counted = all.flatMap(({ lastRow }) => [lostInAllSteps(lastRow), lastRow.lost_writes?.of_earlier_rows]);
   const others = (total?.lost ?? 0) - counted.reduce((sum, losses) => sum + (losses?.lost ?? 0), 0);
   const ofOthers = others > 0 ? `; ${lostText({ lost: others, is_exact: total?.is_exact === true })} of other steps` : '';
-  return `Lost${describeRows(rows)}${ofOthers}.`;
+  return `Lost${describeRows([...rows, ...crossedSteps(named).map(describeCrossedStep)])}${ofOthers}.`;
+}
+
+/** A step in which several parameters vary gets the total of its rows, like `40 of 80 writes in 2 of 4 rows`. */
+function describeCrossedStep(loads: readonly LabelledLoad[]): { readonly place: Place; readonly text: string } {
+  const place = { line: inStep(loads), value: '', name: () => '' };
+  const counts = loads.map(comparableLosses);
+  const total = { lost: counts.reduce((sum, each) => sum + (each?.lost ?? 0), 0), is_exact: counts.every((each) => each?.is_exact) };
+  const marks = { isUnreliable: loads.some((load) => marksInLoad('lost', load).isUnreliable) };
+  if (total.lost === 0) return { place, text: withMarks(total.is_exact ? 'none' : 'an unknown number', marks) };
+  const writes = Math.max(total.lost, reportedSuccesses(loads.flatMap(({ rows }) => rows)));
+  const rows = inRows(counts.filter((each) => each?.lost).length, loads.length);
+  return { place, text: withMarks(`${lostText(total)} of ${count(writes, 'write')}`, marks) + rows };
 }
 
 /** Names the loads whose count is a lower bound of 0, unless the sentence about the losses does. They would seem to have lost nothing. */
@@ -102,7 +115,12 @@ export function explainUnknownLosses(result: RunResult, loads: readonly Labelled
   });
   if (unknown.length === 0) return [];
   if (loads.length === 1) return ['The run does not show whether writes were lost during the load.'];
-  const places = unknown.map((load) => whereClause(load).trim());
+  const single = withoutCrossedSteps(loads).filter((load) => unknown.includes(load));
+  const ofCrossed = crossedSteps(loads).flatMap((rows) => {
+    const { length } = rows.filter((load) => unknown.includes(load));
+    return length === 0 ? [] : inRows(length, rows.length, rows[0]?.step);
+  });
+  const places = [...single.map(whereClause), ...ofCrossed].map((place) => place.trim());
   return [`The run does not show whether writes were lost ${shortList(places, 'more load')}.`];
 }
 

@@ -6,7 +6,7 @@ import type { ConditionName } from '../../analysis/conditions.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { PARAMETERS } from '../sweep.ts';
 import { type ColumnDefinition, headingOf, type Table, tableOf } from '../tables/table.ts';
-import { type LabelledLoad, whereClause } from './labels.ts';
+import type { LabelledLoad } from './labels.ts';
 
 type SweptRow = Pick<LabelledLoad, 'step' | 'swept'>;
 
@@ -22,12 +22,6 @@ function varyingParameters(rows: readonly SweptRow[]): ConditionName[] {
 /** Returns the rows of each step in which several parameters vary. No sentence lists so many rows. */
 export function crossedSteps<Row extends SweptRow>(rows: readonly Row[]): Row[][] {
   return [...Map.groupBy(rows, ({ step }) => step).values()].filter((ofStep) => varyingParameters(ofStep).length > 1);
-}
-
-/** Returns the place of a row among those of its step, like ` at delay 50 ms and quorum 2`. It leaves out what all of them share. */
-export function whereAmong(rows: readonly SweptRow[], { swept }: SweptRow): string {
-  const varying = varyingParameters(rows);
-  return whereClause({ step: '', swept: Object.fromEntries(varying.map((name) => [name, swept[name]])) });
 }
 
 export function withoutCrossedSteps<Row extends SweptRow>(rows: readonly Row[]): Row[] {

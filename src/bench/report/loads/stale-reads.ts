@@ -22,12 +22,12 @@ import { suitsGrid } from '../charts/metric-plot.ts';
 import { staleByQuorumChart, staleCurvesChart } from '../charts/stale-charts.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
 import { slug } from '../format.ts';
-import { explainExtremes, explainMetric, type Place, placeOf } from '../headline/by-row.ts';
+import { explainMetric, explainRange, explainTotal, type Place, placeOf } from '../headline/by-row.ts';
 import { shownColumn } from '../metric-text.ts';
 import { staleTable } from '../tables/run-tables.ts';
-import { type ColumnDefinition, type Matrices, type Table, tableOf, withNotesAtEnd } from '../tables/table.ts';
+import { type ColumnDefinition, type Matrices, type Table, type TitledTable, tableOf, withNotesAtEnd } from '../tables/table.ts';
 import { chartNote, inStep, loadLabel, whereClause } from './labels.ts';
-import { crossedSteps, matrixOf, matrixSteps, whereAmong, withoutCrossedSteps } from './matrix.ts';
+import { crossedSteps, matrixOf, matrixSteps, withoutCrossedSteps } from './matrix.ts';
 
 interface StaleRow {
   readonly measured: StaleReads;
@@ -68,14 +68,8 @@ function readPoint({ value }: StaleMetric, { measured }: StaleRow, point: StaleP
 export function explainCrossedStaleSteps(result: RunResult, name = 'share'): string[] {
   return staleMetrics([name]).flatMap((metric) =>
     crossedSteps(inOrderOfSweep(staleRows(result))).map((rows) => {
-      const hasOneTime = timesOf(rows).length === 1;
-      const values = rows.flatMap((row) =>
-        row.measured.points.map((point) => ({
-          where: whereAmong(rows, row) + (hasOneTime ? '' : ` after ${point.after_ms} ms`),
-          found: readPoint(metric, row, point),
-        })),
-      );
-      return explainExtremes(metric, inStep(rows), values);
+      const values = rows.flatMap((row) => row.measured.points.map((point) => readPoint(metric, row, point)));
+      return explainRange(metric, inStep(rows), values);
     }),
   );
 }
@@ -107,9 +101,16 @@ function timesOf(rows: readonly StaleRow[]): number[] {
 }
 
 export function staleFailures(result: RunResult): string[] {
-  return withoutCrossedSteps(staleRows(result)).flatMap((row) => {
+  const failedReadsIn = ({ measured }: StaleRow): number => measured.points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
+  const totals = crossedSteps(staleRows(result)).flatMap((rows) => {
+    const steps = rows.map(({ measured }) => measured);
+    const writes = steps.map(({ failed = 0 }) => ({ value: failed }));
+    const reads = rows.map((row) => ({ value: failedReadsIn(row) }));
+    return [...explainTotal('write', steps, writes), ...explainTotal('read', steps, reads)];
+  });
+  const ofRows = withoutCrossedSteps(staleRows(result)).flatMap((row) => {
     const { step, writes = 0, failed = 0, points } = row.measured;
-    const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
+    const failedReads = failedReadsIn(row);
     const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
     // A note always names its step, but `row.step` is empty if there is only one. So `whereClause` supplies only the quorums.
     const place = `${whereClause({ ...row, step: '' })} in "${step}"`;
@@ -118,6 +119,7 @@ export function staleFailures(result: RunResult): string[] {
     if (failedReads > 0) notes.push(`${failedReads} of ${reads} reads failed${place}.`);
     return notes;
   });
+  return [...ofRows, ...totals];
 }
 
 /** Returns the table, and a chart for each metric that the scenario names; nothing if no step counts stale reads. */
@@ -148,19 +150,23 @@ export function staleBlocks(result: RunResult): Block[] {
 function staleMatrices(rows: readonly StaleRow[], named: readonly StaleMetric[], title: string): Matrices | undefined {
   const steps = matrixSteps(inOrderOfSweep(rows)).filter((ofStep) => timesOf(ofStep).length === 1);
   if (steps.length === 0) return undefined;
-  const tables = steps.flatMap((ofStep) => {
-    const shown = named.length > 0 ? named : [STALE_SHARE];
-    const matrices = [...shown, ...failureMetrics(ofStep, shown)].map((metric, index) => {
+  const shown = named.length > 0 ? named : [STALE_SHARE];
+  const matricesOf = (ofStep: readonly StaleRow[], metrics: readonly StaleMetric[]): TitledTable[] => {
+    const matrices = metrics.map((metric, index) => {
       const subject = `${metric.title} ${timesOf(ofStep)[0]} ms after the acknowledgement${inStep(ofStep)}`;
       const column = shownColumn(metric, (row: StaleRow) => readPoint(metric, row, row.measured.points[0]));
       return { title: index === 0 ? `${subject}: ${clusterNote(ofStep)}` : metric.title + inStep(ofStep), table: matrixOf(ofStep, column) };
     });
     return withNotesAtEnd(matrices, []);
-  });
+  };
+  const tables = steps.flatMap((ofStep) => matricesOf(ofStep, [...shown, ...failureMetrics(ofStep, shown)]));
+  const namedLast =
+    named.length === 0 ? tables : steps.flatMap((ofStep) => matricesOf(ofStep, [...failureMetrics(ofStep, named), ...named]));
   const others = rows.filter(({ step }) => !steps.some(([first]) => first?.step === step));
-  if (others.length === 0) return { tables, otherRows: null };
+  if (others.length === 0) return { tables, otherRows: null, inTerminal: namedLast };
   const table = comparisonTable(others, named);
-  return { tables, otherRows: { title, table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(others)}.`] } } };
+  const otherRows = { title, table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(others)}.`] } };
+  return { tables, otherRows, inTerminal: named.length === 0 ? [...tables, otherRows] : [otherRows, ...namedLast] };
 }
 
 /** Has a line for each time of reading. */

@@ -14,6 +14,7 @@ import { explainGot } from '../../analysis/verdict/run-verdict.ts';
 import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
 import type { TonedLine } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
+import { gotText } from '../got.ts';
 import { missedExpectations } from '../kinds/kind.ts';
 import { verdictLine } from '../verdict.ts';
 import { omitsTimeouts, timeoutsIn } from './load-measurements.ts';
@@ -26,7 +27,7 @@ export function failureSentences(result: Run): readonly string[] {
   // The own check of a step, such as the expected response of a `get`, is reported as a failed step.
   if (missed === undefined || checkingStepOf(missed, result) !== null) return explainSteps(result);
   const place = missed.step === WHOLE_RUN ? '' : ` at ${missed.step}`;
-  return [`Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result)}.`];
+  return [`Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result, gotText(missed, result))}.`];
 }
 
 /** Does not repeat the error that ended a step, because the headline has it. */

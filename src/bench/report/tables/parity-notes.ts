@@ -6,9 +6,10 @@
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';
-import { count } from '../../../lib/text.ts';
+import { count, list } from '../../../lib/text.ts';
 import { isDisturbed, type Load, type Run } from '../../analysis/loads.ts';
 import { followersOf } from '../../analysis/rows/row-values.ts';
+import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { keepsSync, traitsOfStep } from '../../analysis/step-kinds.ts';
 import { ms } from '../format.ts';
 import { totalReordering } from '../race.ts';
@@ -16,8 +17,7 @@ import type { ColumnDefinition } from './table.ts';
 
 export const IN_SYNC = '✓';
 export const UNKNOWN = '?';
-/** In place of the time until the followers were in sync, if the next step began at once. */
-export const NOT_WAITED = 'no wait';
+const MAX_NAMED_STEPS = 3;
 
 export function hasAcknowledgedWrite({ rows }: Load): boolean {
   return rows.some(({ successes }) => successes > 0);
@@ -37,11 +37,13 @@ export function reachableRows(rows: readonly ParityRow[]): ParityRow[] {
 }
 
 /** `isByPosition` is true for an existing database, whose replicas are compared by their replication positions. */
-export function parityTitle(loads: readonly Load[], isByPosition: boolean): string {
+export function parityTitle(loads: readonly Load[], isByPosition: boolean, hasSteps: boolean): string {
   if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
   if (wasNeverRead(loads)) return 'Parity: not checked';
   const what = 'Parity: keys that were out of date';
   const acknowledged = loads.filter(hasAcknowledgedWrite);
+  // The line of a step has its own moment.
+  if (hasSteps) return acknowledged.every(isParityFromTrace) ? `${what} (${IN_SYNC} = none)` : `${what} when they were read`;
   if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
   if (acknowledged.every(isParityFromTrace)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
   if (acknowledged.some(isParityFromTrace)) return `${what} at the last acknowledgement, or when read`;
@@ -164,12 +166,24 @@ function hasRegainedFollowers(loads: readonly Load[]): boolean {
   return areInSync(loads.at(-1)?.settled ?? []) && !loads.every(({ settled }) => areInSync(settled));
 }
 
-/** Returns null unless a step after the last load found all followers in sync, although a load had not. */
-export function finalStepNotes({ parity, loads }: Run): string[] | null {
-  const last = parity.at(-1);
-  // The moment `looked` marks a comparison that a `parity` step has made.
-  if (last?.moment !== 'looked' || !areInSync(last.rows) || loads.every(({ settled }) => areInSync(settled))) return null;
-  return [`Afterwards, at step "${last.step}", all followers matched the leader.`];
+/** Returns the comparisons that `parity` steps have made, which are stored with the moment `looked`. */
+export function paritySteps({ parity }: RunResult): ParityColumn[] {
+  return parity.filter(({ moment, rows }) => moment === 'looked' && rows.length > 0);
+}
+
+/** Returns one sentence for all `parity` steps at which every follower matched; nothing without such a step. */
+export function matchedStepNotes(run: RunResult): string[] {
+  const names = paritySteps(run).flatMap(({ step, rows }) => (areInSync(rows) ? `"${step}"` : []));
+  if (names.length === 0) return [];
+  const steps =
+    names.length > MAX_NAMED_STEPS ? `${names.length} \`parity\` steps` : `${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
+  return [`At ${steps}, all followers matched the leader.`];
+}
+
+/** Returns true if the `parity` steps add nothing to the loads: every follower always matched, and nothing happened after the loads. */
+export function hasAlwaysMatched(run: Run): boolean {
+  const haveLoadsMatched = run.loads.every(({ settled }) => areInSync(settled));
+  return haveLoadsMatched && !isChangedLater(run) && paritySteps(run).every(({ rows }) => areInSync(rows));
 }
 
 /** Returns the subject of the sentence about the followers that matched the leader, like `all 5` or `the reachable followers`. */

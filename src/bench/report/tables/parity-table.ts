@@ -1,6 +1,7 @@
 /**
- * The parity table of a run: one row per load, one column per follower. A cell has the number of keys that the follower lacked at the
- * last acknowledgement, and what it still lacked in the end. The title says how exact these numbers are.
+ * The parity table of a run: a line for each load and for each `parity` step that found a difference, and a column for each follower. A
+ * cell has the number of keys that the follower lacked at the last acknowledgement, and what it still lacked in the end. The title says
+ * how exact these numbers are.
  *
  * A load has two comparisons: `atLastAck`, and `settled`, which is made after the followers had time to catch up. The status of a follower
  * is `match`, `lag` (behind), `mismatch` (wrong data), `unknown` or `unreachable`. A comparison is *exact* if it is computed from the
@@ -17,25 +18,26 @@ import { followersOf, followersWith, isCompared } from '../../analysis/rows/row-
 import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { faultsAt } from '../../analysis/timeline.ts';
 import { ms } from '../format.ts';
-import { firstRowOf, isOneQuorumSweep, sweptHeading } from '../sweep.ts';
+import { firstRowOf, isOneQuorumSweep, isSwept, nameRows, sweptHeading } from '../sweep.ts';
 import {
   accuracyNotes,
   areInSync,
   fewerThanQuorumNotes,
-  finalStepNotes,
   hasAcknowledgedWrite,
+  hasAlwaysMatched,
   IN_SYNC,
   isParityFromTrace,
   legendNotes,
-  NOT_WAITED,
+  matchedStepNotes,
   outcomeNotes,
   type ParityCell,
+  paritySteps,
   parityTitle,
   reachableRows,
   readDelayText,
   UNKNOWN,
 } from './parity-notes.ts';
-import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
+import { type ColumnDefinition, type TableColumn, type TitledTable, tableOf } from './table.ts';
 
 /** With more followers, a column for each does not fit a screen. */
 const MAX_FOLLOWER_COLUMNS = 10;
@@ -47,11 +49,28 @@ export function hasManyFollowers({ loads }: Run): boolean {
   return loads.some(({ lastRow }) => followersOf(lastRow) > MAX_FOLLOWER_COLUMNS);
 }
 
-/** Returns null if the run has no load that was compared, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
-export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
-  // A note that explains why fewer followers than the quorum can be in sync.
-  const remarks = run.facts?.isComparedByPosition ? [] : fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value);
-  return tableOfLoads(run, run.loads, { isByFollower, remarks });
+/** Returns null if the run has no load that was compared, or no follower. With many followers, a few columns sum them up. */
+export function parityTable(run: Run): TitledTable | null {
+  return tableOfLines(run, run.loads, { isByFollower: !hasManyFollowers(run), remarks: quorumRemarks(run), steps: differingSteps(run) });
+}
+
+/** Returns the table with both values of a follower that was cut off, and with a line for each of these `parity` steps. */
+export function fullParityTable(run: Run, steps: readonly ParityColumn[], isByFollower = !hasManyFollowers(run)): TitledTable | null {
+  return tableOfLines(run, run.loads, { isByFollower, remarks: quorumRemarks(run), steps, isFull: true });
+}
+
+/** Returns true if `parityTable` leaves out a value that `fullParityTable` has for a load. */
+export function hasCutOffFollower({ loads }: Run): boolean {
+  return loads.some((load) => stayedDifferent(load) && isOnlyCutOff(load));
+}
+
+export function differingSteps(run: RunResult): ParityColumn[] {
+  return paritySteps(run).filter(({ rows }) => !areInSync(rows));
+}
+
+/** Explains why fewer followers than the quorum can be in sync. */
+function quorumRemarks({ facts, loads }: Run): string[] {
+  return facts?.isComparedByPosition ? [] : fewerThanQuorumNotes(loads, labelColumn(loads).value);
 }
 
 /**
@@ -63,7 +82,7 @@ export function briefParityTable(run: Run): TitledTable | null {
   const chosen = compared.length > MAX_BRIEF_LINES ? worstOfEachSweep(compared) : compared;
   const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
   const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
-  return tableOfLoads(run, shown, { isByFollower: !hasManyFollowers(run), remarks });
+  return tableOfLines(run, shown, { isByFollower: !hasManyFollowers(run), remarks, steps: differingSteps(run) });
 }
 
 /** Returns the parity of all loads in one line; null if a follower without a fault did not catch up, or if there are no followers. */
@@ -87,6 +106,21 @@ function worstOfEachSweep(loads: readonly Load[]): Load[] {
 interface ParityLayout {
   readonly isByFollower: boolean;
   readonly remarks: readonly string[];
+  /** The `parity` steps that get a line. */
+  readonly steps: readonly ParityColumn[];
+  readonly isFull?: boolean;
+}
+
+type Line = Load | ParityColumn;
+type LoadColumn = Partial<TableColumn> & Pick<ColumnDefinition<Load>, 'heading' | 'value'>;
+
+function isStep(line: Line): line is ParityColumn {
+  return 'moment' in line;
+}
+
+/** A step has only one comparison. */
+function comparisonsOf(line: Line): Pick<Load, 'atLastAck' | 'settled'> {
+  return isStep(line) ? { atLastAck: line.rows, settled: line.rows } : line;
 }
 
 /** Returns true if the load has neither a trace nor a reading of its replicas. A run of format 5 has none before a fault of the leader. */
@@ -109,29 +143,73 @@ export function notComparedNotes({ loads }: Run): string[] {
   });
 }
 
-function tableOfLoads(run: Run, all: readonly Load[], { isByFollower, remarks: given }: ParityLayout): TitledTable | null {
+function tableOfLines(run: Run, all: readonly Load[], layout: ParityLayout): TitledTable | null {
+  const { isByFollower, remarks, steps, isFull = false } = layout;
   const loads = all.filter((load) => whyNotCompared(load) === undefined);
-  const remarks = [...given, ...notComparedNotes(run)];
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
+  const timeOf = (line: Line): number => (isStep(line) ? line.at_ms : line.rows[0].began_ms);
+  const lines: readonly Line[] = [...loads, ...steps].sort((a, b) => timeOf(a) - timeOf(b));
   const isByPosition = run.facts?.isComparedByPosition ?? false;
+  const compared = lines.map(comparisonsOf).flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
+  const cellOf = (line: Line, node: string): ParityCell =>
+    isStep(line) ? [stepCell(line, node, run) ?? ''] : loadCell(line, node, absenceWord(node, line.name, run), isFull);
+  const textOf = (line: Line, node: string): string | null => cellOf(line, node).join('→') || null;
+  const followers = isByFollower ? followerColumns(compared, textOf, (line) => comparisonsOf(line).settled) : summaryColumns(lines);
+  const nodes = isByFollower ? [...new Set(compared.map(({ node }) => node))].sort(compareNodeIds) : [];
+  const cells = lines.flatMap((line) => nodes.map((node) => cellOf(line, node)));
+  const inSync = (line: Line): string | null => (isStep(line) ? inSyncAtStep(line) : inSyncText(line));
+  const keys = (line: Line): string | null => (isStep(line) ? fewestComparedKeys(line) : '');
+  const columns: ColumnDefinition<Line>[] = [
+    lineLabels(run.loads, steps.length > 0),
+    ...followers,
+    { heading: 'in sync', isNumber: true, value: inSync },
+    ...timeColumns(loads, isByPosition).map((column) => ofLoads(column, () => '')),
+    ...(isFull && steps.length > 0 ? [{ heading: 'keys compared', wrapAt: 8, isNumber: true, value: keys }] : []),
+  ];
+  const outcome = closingNotes(run, steps);
+  const notes = [
+    ...legendNotes(cells, isByPosition),
+    ...accuracyNotes(loads, isByPosition),
+    ...remarks,
+    ...notComparedNotes(run),
+    ...outcome,
+  ];
+  // `answer` is the note that a web page shows above the table, as its result.
+  return { title: parityTitle(loads, isByPosition, steps.length > 0), table: { ...tableOf(columns, lines), notes, answer: outcome[0] } };
+}
+
+/** Says once that the followers matched: after each load, or else at the steps that have no line. */
+function closingNotes(run: Run, steps: readonly ParityColumn[]): string[] {
+  if (hasAlwaysMatched(run)) return outcomeNotes(run);
+  if (steps.some(({ rows }) => areInSync(rows))) return [];
+  const ofSteps = matchedStepNotes(run);
+  return ofSteps.length > 0 ? ofSteps : outcomeNotes(run);
+}
+
+function timeColumns(loads: readonly Load[], isByPosition: boolean): LoadColumn[] {
   const acknowledged = loads.filter(hasAcknowledgedWrite);
   const hasMixedMethods = acknowledged.some(isParityFromTrace) && !acknowledged.every(isParityFromTrace) && !isByPosition;
-  const compared = loads.flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
-  const label = labelColumn(run.loads);
-  const cellOf = (load: Load, node: string): ParityCell => loadCell(load, node, absenceWord(node, load.name, run));
-  const textOf = (load: Load, node: string): string | null => cellOf(load, node).join('→') || null;
-  const followers = isByFollower ? followerColumns(compared, textOf, ({ settled }) => settled) : summaryColumns(loads);
-  const nodes = isByFollower ? [...new Set(compared.map(({ node }) => node))].sort(compareNodeIds) : [];
-  const cells = loads.flatMap((load) => nodes.map((node) => cellOf(load, node)));
-  const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, value: inSyncText }];
-  if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
-  const timeHeading = loads.some(reachedOnlySome) ? 'reachable nodes in sync after' : 'all in sync after';
-  columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
-  const table = tableOf(columns, loads);
-  const outcome = finalStepNotes(run) ?? outcomeNotes(run);
-  const notes = [...legendNotes(cells, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
-  // `answer` is the note that a web page shows above the table, as its result.
-  return { title: parityTitle(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
+  const heading = loads.some(reachedOnlySome) ? 'reachable nodes in sync after' : 'all in sync after';
+  return [
+    ...(hasMixedMethods ? [{ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText }] : []),
+    { heading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText },
+  ];
+}
+
+/** Extends a column of loads to the lines of steps. */
+function ofLoads(column: LoadColumn, ofStep: (step: ParityColumn) => string): ColumnDefinition<Line> {
+  return { ...column, value: (line) => (isStep(line) ? ofStep(line) : column.value(line)) };
+}
+
+/** Beside steps, a swept value needs the name of its parameter, as in `quorum 2`. */
+function lineLabels(loads: readonly Load[], hasSteps: boolean): ColumnDefinition<Line> {
+  const ofLoad = (load: Load): string =>
+    isOneSweep(loads) && isSwept(load.sweep) ? nameRows(load.sweep.sweep.parameter, [firstRowOf(load)]) : load.name;
+  return ofLoads(hasSteps ? { heading: 'after', value: ofLoad } : labelColumn(loads), ({ step }) => `step "${step}"`);
+}
+
+function isOneSweep(loads: readonly Load[]): boolean {
+  return loads.every(({ sweep }) => sweep === loads[0]?.sweep && !sweep.is_split);
 }
 
 /** Returns true if the final comparison reached some nodes, but not all. If it reached none, the load has no time to show. */
@@ -141,10 +219,9 @@ function reachedOnlySome({ settled }: Load): boolean {
 }
 
 /** The loads of a single sweep are labelled with their swept values, and other loads with their names. */
-function labelColumn(loads: readonly Load[]): ColumnDefinition<Load> {
-  const sweeps = [...new Set(loads.map((load) => load.sweep))];
-  const [sweep] = sweeps;
-  if (sweep === undefined || sweep.is_split || sweeps.length > 1) return { heading: 'load', value: ({ name }) => name };
+function labelColumn(loads: readonly Load[]): LoadColumn {
+  const sweep = loads[0]?.sweep;
+  if (sweep === undefined || !isOneSweep(loads)) return { heading: 'load', value: ({ name }) => name };
   return { ...sweptHeading(sweep), value: (load) => firstRowOf(load).value };
 }
 
@@ -169,22 +246,31 @@ export function explainLag({ loads }: Run): string | null {
   );
 }
 
-/** Returns one row for each step that only compares the replicas; null if there is no such step. */
+/** Returns a table with only the `parity` steps, for a run whose loads have no table; null if there is no such step. */
 export function parityStepsTable(run: RunResult): TitledTable | null {
-  // The moment `looked` marks a comparison that a `parity` step has made.
-  const steps = run.parity.filter(({ moment }) => moment === 'looked');
+  const steps = paritySteps(run);
   if (steps.length === 0) return null;
   const allRows = steps.flatMap(({ rows }) => rows);
-  const stepCell = ({ rows, step }: ParityColumn, node: string): string | null => {
-    const ofNode = rows.find((row) => row.node === node);
-    return stateText(ofNode, absenceWord(node, step, run));
-  };
   const columns: readonly ColumnDefinition<ParityColumn>[] = [
     { heading: 'step', value: ({ step }) => step },
-    ...followerColumns<ParityColumn>(allRows, stepCell, ({ rows }) => rows),
+    ...followerColumns<ParityColumn>(
+      allRows,
+      (step, node) => stepCell(step, node, run),
+      ({ rows }) => rows,
+    ),
     { heading: 'keys compared', isNumber: true, value: fewestComparedKeys },
   ];
   return { title: 'Parity: keys that differed from the leader at a step', table: tableOf(columns, steps) };
+}
+
+function stepCell({ rows, step }: ParityColumn, node: string, run: RunResult): string | null {
+  const ofNode = rows.find((row) => row.node === node);
+  return stateText(ofNode, absenceWord(node, step, run));
+}
+
+function inSyncAtStep({ rows }: ParityColumn): string {
+  if (isNoneCompared(rows)) return 'unknown';
+  return `${rows.some(({ status }) => status === 'unknown') ? '≥ ' : ''}${rows.filter(hasCaughtUp).length} of ${rows.length}`;
 }
 
 /** The parity after one load in the runs of a series. */
@@ -290,29 +376,29 @@ function followerColumns<Row>(
 }
 
 /** Has the fewest and the most keys that a follower lacked, and names the followers that did not catch up. */
-function summaryColumns(loads: readonly Load[]): ColumnDefinition<Load>[] {
-  const keysColumn = (heading: string, pick: (...values: number[]) => number): ColumnDefinition<Load> => ({
+function summaryColumns(lines: readonly Line[]): ColumnDefinition<Line>[] {
+  const keysColumn = (heading: string, pick: (...values: number[]) => number): ColumnDefinition<Line> => ({
     heading,
     isNumber: true,
     isBrief: true,
-    value: (load) => {
-      const keys = load.atLastAck.filter(isCompared).map(differingKeys);
-      return hasAcknowledgedWrite(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
+    value: (line) => {
+      const keys = comparisonsOf(line).atLastAck.filter(isCompared).map(differingKeys);
+      return (isStep(line) || hasAcknowledgedWrite(line)) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
     },
   });
-  const behind = ({ settled }: Load): string[] => settled.flatMap((row) => (hasCaughtUp(row) ? [] : [row.node]));
-  const atTheEnd: ColumnDefinition<Load> = {
+  const behind = (line: Line): string[] => comparisonsOf(line).settled.flatMap((row) => (hasCaughtUp(row) ? [] : [row.node]));
+  const atTheEnd: ColumnDefinition<Line> = {
     heading: 'not in sync in the end',
     wrapAt: 11,
-    value: (load) => {
-      const nodes = behind(load);
+    value: (line) => {
+      const nodes = behind(line);
       if (nodes.length === 0) return null;
       return nodes.length > MAX_NAMED_FOLLOWERS ? `${nodes.length} followers` : nodes.join(' ');
     },
-    isBad: (load) => behind(load).length > 0,
+    isBad: (line) => behind(line).length > 0,
   };
   const columns = [keysColumn('best follower', Math.min), keysColumn('worst follower', Math.max)];
-  return loads.some((load) => behind(load).length > 0) ? [...columns, atTheEnd] : columns;
+  return lines.some((line) => behind(line).length > 0) ? [...columns, atTheEnd] : columns;
 }
 
 function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
@@ -320,7 +406,7 @@ function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
 }
 
 /** Returns the state at the last acknowledgement, and the final state if the follower did not catch up. */
-function loadCell(load: Load, node: string, absence: string): ParityCell {
+function loadCell(load: Load, node: string, absence: string, isFull: boolean): ParityCell {
   const atLastAck = load.atLastAck.find((row) => row.node === node);
   const settled = load.settled.find((row) => row.node === node);
   const away = load.lastRow.away?.[node];
@@ -335,6 +421,8 @@ function loadCell(load: Load, node: string, absence: string): ParityCell {
   const settledText = stateText(settled, absence) ?? '';
   // A number alone would mean that the follower caught up.
   if (initialText === null) return [settled.status === 'lag' && differingKeys(settled) > 0 ? `${settledText} behind` : settledText];
+  // The last column says `cut off`, which explains that the follower did not catch up.
+  if (!isFull && isOnlyCutOff(load) && atLastAck?.status === 'lag' && settled.status === 'lag') return [initialText];
   // `down→down` is shortened to `down`. `3→3` is not, because `3` alone means that the follower caught up.
   const stayedUncompared = !isCompared(settled) && initialText === settledText;
   return stayedUncompared ? [initialText] : [initialText, settledText];
@@ -402,8 +490,7 @@ function inSyncAfterText(load: Load): string | null {
   const waitedMs = method?.waited_ms;
   const waited = waitedMs === undefined ? '' : ` (waited ${ms(waitedMs)})`;
   if (stayedDifferent(load)) return isOnlyCutOff(load) ? 'cut off' : `never${waited}`;
-  if (!hasAcknowledgedWrite(load)) return null;
-  if (!load.hasFinalComparison) return NOT_WAITED;
+  if (!hasAcknowledgedWrite(load) || !load.hasFinalComparison) return null;
   if (!areInSync(reachableRows(settled)) || method === undefined || waitedMs === undefined) return 'unknown';
   // If some followers were unreachable, the time of the reachable ones is shown.
   const settleMs = allMs ?? reachableMs;

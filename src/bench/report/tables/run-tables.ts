@@ -7,6 +7,7 @@
 
 import { shortened } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
+import type { Run } from '../../analysis/loads.ts';
 import type {
   ChaosFault,
   ChaosResult,
@@ -19,20 +20,20 @@ import type {
   StepResult,
 } from '../../analysis/schemas/result-schema.ts';
 import { stepOfError } from '../../analysis/verdict/failed-step.ts';
-import { describeGot } from '../../analysis/verdict/run-verdict.ts';
 import { type Block, tableBlock } from '../document.ts';
 import { numberText } from '../format.ts';
+import { gotText } from '../got.ts';
 import { marksInOrder } from '../marks-in-order.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
-export function expectationsTable({ expectations }: RunResult): Table {
+export function expectationsTable(run: Run): Table {
   const columns: readonly ColumnDefinition<ExpectationResult>[] = [
     { heading: 'of', value: (row) => row.step },
     { heading: 'expected', value: (row) => row.threshold },
-    { heading: 'got', isNumber: true, value: (row) => describeGot(row) },
+    { heading: 'got', isNumber: true, value: (row) => gotText(row, run) },
     { heading: 'verdict', value: expectationVerdict, isBad: (row) => expectationVerdict(row) === 'not met' },
   ];
-  return tableOf(columns, expectations);
+  return tableOf(columns, run.expectations);
 }
 
 function expectationVerdict({ is_met: isMet, is_inconclusive: isInconclusive }: ExpectationResult): 'met' | 'not met' | 'inconclusive' {

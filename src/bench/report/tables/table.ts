@@ -36,6 +36,8 @@ export interface Matrices {
   readonly tables: readonly TitledTable[];
   /** The rows of the list that are in no matrix. */
   readonly otherRows: TitledTable | null;
+  /** The same tables for a terminal, on whose screen only the last ones stay. The named metrics come last, and all notes follow them. */
+  readonly inTerminal: readonly TitledTable[];
 }
 
 export interface TableColumn {
@@ -74,7 +76,7 @@ const BOUND_NOTES = {
 };
 const NO_VALUE = '-';
 
-/** A table that is too wide loses columns from the end of this list on. An `essential` one always stays, and a `wide` one is on no page. */
+/** A table that is too wide loses columns from the end of this list on. An `essential` one always stays, and a `wide` one needs --wide. */
 const PRIORITIES = ['essential', 'high', 'medium', 'low', 'lowest', 'wide'] as const;
 type Priority = (typeof PRIORITIES)[number];
 

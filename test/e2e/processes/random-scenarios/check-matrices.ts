@@ -1,16 +1,16 @@
-/** Holds the matrices and the extremes of a sweep of two parameters against the raw data. It shares no code with kvctl. */
-import { namesRow } from './check-row-values.ts';
+/** Holds the matrices and the sentences of a sweep of two parameters against the raw data. It shares no code with kvctl. */
 import { isFigure, type PrintedTable } from './check-tables.ts';
 import { failuresIn, meanOf, type RawLoad, type RawRun } from './raw-run.ts';
 
-export const OF_EXTREMES = /^Mean latency of a write(?: in "[\w-]+")?: /;
+export const OF_RANGES = /^Mean latency of a write(?: in "[\w-]+")?: /;
+export const OF_TOTALS = /^\d+ (?:write|read)s? failed in (?:all|\d+ of) \d+ rows/;
 
 /** Returns true if the step of the load sweeps two parameters. */
 export function isInMatrix(load: RawLoad, { loads }: RawRun): boolean {
   return loads.some(({ step, sweep }) => step === load.step && sweep !== load.sweep);
 }
 
-function matrixSteps(run: RawRun): RawLoad[][] {
+export function matrixSteps(run: RawRun): RawLoad[][] {
   const loads = run.loads.filter((load) => isInMatrix(load, run));
   return [...Map.groupBy(loads, ({ step }) => step).values()];
 }
@@ -36,15 +36,30 @@ export function checkMatrices(run: RawRun, tables: readonly PrintedTable[], stdo
   });
 }
 
-/** Each such step has one sentence, which names the rows with the lowest and the highest mean. */
-export function checkExtremes(run: RawRun, sentences: readonly string[]): string[] {
+/** Each such step has one sentence with the lowest and the highest mean. */
+export function checkRanges(run: RawRun, sentences: readonly string[]): string[] {
   return matrixSteps(run).flatMap((loads, index) => {
-    const ranked = loads.filter(({ writes }) => meanOf(writes) >= 0).sort((a, b) => meanOf(a.writes) - meanOf(b.writes));
-    const said = [...(sentences[index] ?? '').matchAll(/([\d.]+ ms)( at [^,]*?)(?:, highest|\.$)/g)];
-    const isTrue = [...new Set([ranked[0], ranked.at(-1)])].every((load, end) => {
-      const [, mean = '', place = ''] = said[end] ?? [];
-      return load === undefined || (isFigure(mean, meanOf(load.writes)) && namesRow(place, load.name, undefined));
-    });
-    return isTrue ? [] : [`"${sentences[index]}" does not have the extremes of ${loads[0]?.step}`];
+    const means = loads.map(({ writes }) => meanOf(writes)).filter((ms) => ms >= 0);
+    const [low = '', high = low] = sentences[index]?.match(/[\d.]+ ms/g) ?? [];
+    const isTrue = means.length === 0 || (isFigure(low, Math.min(...means)) && isFigure(high, Math.max(...means)));
+    return isTrue ? [] : [`"${sentences[index]}" does not have the range of ${loads[0]?.step}`];
   });
+}
+
+/** Returns words like `in 2 of 4 rows`. */
+export function rowsText(affected: number, { length }: readonly RawLoad[]): string {
+  return `in ${affected === length ? 'all' : `${affected} of`} ${length} rows`;
+}
+
+/** Each such step has a sentence for each kind of request of which some failed. */
+export function checkTotals(run: RawRun, sentences: readonly string[]): string[] {
+  const owed = (['writes', 'reads'] as const).flatMap((kind) =>
+    matrixSteps(run).flatMap((loads) => {
+      const counts = loads.map((load) => failuresIn(load[kind])).filter(Boolean);
+      const total = counts.reduce((sum, each) => sum + each, 0);
+      return total === 0 ? [] : `${total} ${total === 1 ? kind.slice(0, -1) : kind} failed ${rowsText(counts.length, loads)}`;
+    }),
+  );
+  const isTrue = sentences.length === owed.length && owed.every((text, index) => sentences[index]?.startsWith(text));
+  return isTrue ? [] : [`"${sentences.join(' ')}" is not "${owed.join('. ')}"`];
 }

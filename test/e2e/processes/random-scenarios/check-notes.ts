@@ -2,6 +2,7 @@
 
 import { peakOf, staleAmong } from './check-followers.ts';
 import { unsharedParts } from './check-labels.ts';
+import { isInMatrix } from './check-matrices.ts';
 import { hasPhases, phasesOf } from './check-tables.ts';
 import { endOf, failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 import { showsPhases } from './table-lines.ts';
@@ -59,7 +60,10 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^Parity: the followers without a fault matched/, (_, { stored }) => !statusesAt(stored, 'settled').includes('mismatch')],
   [/^(?:Quorum \d|".*") left (\d) in sync, because the fastest followers differ/, ([n], { stored }) => leftInSync(stored, Number(n))],
   [/^(?:In the end|After (?:the load|each load|each wait)|Parity:) (.*?) matched\b/, ([who = ''], { stored }) => haveMatched(who, stored)],
-  [/^Afterwards, at step "(.*)", all followers matched the leader\.$/, ([step], { stored }) => isInSyncAt(stored, step)],
+  [
+    /^At steps? "(.*)", all followers matched the leader\.$/,
+    ([steps = ''], { stored }) => steps.split(/"(?:,| and) "/).every((step) => isInSyncAt(stored, step)),
+  ],
   [/^During each row(?: of (.*?))?: (.*)$/, ([steps, text = ''], { run }) => namesActions(steps, text, run)],
   [/^(?:([\w, -]+): )?(.*)$/, ([steps, text = ''], { run }) => describesSteps(steps, text, run)],
 ];
@@ -67,7 +71,11 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
 /** Also checks that the notes without which a table would mislead are there. */
 export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[] {
   const printed = stdout.split('\n\n').flatMap(notesIn);
-  const wrong = printed.filter(({ note, table }) => {
+  // The notes of all tables of loads follow the last of them.
+  const hasMatrix = run.loads.some((load) => isInMatrix(load, run));
+  const allTables = stdout.split('\n').filter((line) => line.includes('  '));
+  const wrong = printed.filter(({ note, table: own }) => {
+    const table = hasMatrix && /^[≥*~?]|^A lag of/.test(note) ? allTables.join('\n') : own;
     const [pattern, check] = CHECKS.find(([each]) => each.test(note)) ?? [];
     return !check?.(pattern?.exec(note)?.slice(1) ?? [], { run, stored, table });
   });
@@ -82,7 +90,7 @@ export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[
 /** The cells of a table are at least two spaces apart, and its notes precede its headings or follow its last row. The parity can also be a single line. */
 function notesIn(block: string): { readonly note: string; readonly table: string }[] {
   const lines = block.trimEnd().split('\n');
-  if (lines.length === 1 && block.startsWith('Parity: ')) return [{ note: block, table: '' }];
+  if (block.startsWith('Parity: ') && !block.includes('  ')) return lines.map((note) => ({ note, table: '' }));
   // The last block has the headline, which can begin like the title of a matrix.
   if (block.includes('\nreport   ')) return [];
   if (!/^(?:Latency in ms|Mean latency|Failed|Lost writes|Longest time|Stale reads in|Parity|Stale reads: reads)\b/.test(block)) return [];

@@ -1,6 +1,7 @@
 /** Holds the sentences about outages against the raw data. It shares no code with kvctl. */
 
 import { labelOf } from './check-labels.ts';
+import { isInMatrix, rowsText } from './check-matrices.ts';
 import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, silenceOf } from './check-tables.ts';
 import type { RawLoad, RawRun } from './raw-run.ts';
 
@@ -15,6 +16,7 @@ const LISTED = /^(?:an outage|outages) of writes(?: after "([^"]*)")? lasted (.*
 const LENGTH = /^(\S+ m?s)(.*?)(?: after "([^"]*)")?$/;
 const RANGE =
   /^(?:writes|each of the (\d+) loads|(\d+) of \d+ loads) had .*outages? of (?:([\d.]+)( m?s)? to )?([\d.]+)( m?s)(?: after "([^"]*)")?$/;
+const OF_MATRIX = /^writes (?:did not resume|had an outage of (?:up to )?(\S+ m?s))(?: after "([^"]*)")? (in .* rows)$/;
 const MAX_LISTED = 5;
 
 /** Takes them from `tables`, which have their own check. */
@@ -27,9 +29,9 @@ export function outagesIn(run: RawRun, tables: readonly PrintedTable[]): RawOuta
   });
 }
 
-/** Each step must have a sentence about its outages that did not end, and one about those that did. */
+/** Each step must have a sentence about its outages that did not end, and one about those that did. A matrix has only one. */
 export function checkOutages(sentences: readonly string[], outages: readonly RawOutage[], run: RawRun): string[] {
-  const owed = new Set(outages.map(({ load, isOpen }) => `${load.step} ${isOpen}`));
+  const owed = new Set(outages.map(({ load, isOpen }) => `${load.step} ${isInMatrix(load, run) || isOpen}`));
   const wrong = sentences.filter((sentence) => {
     const [, step, text = ''] = /^(?:In "([\w-]+)", )?(.*)\.$/.exec(sentence) ?? [];
     const clause = text.replace(/^\w/, (letter) => letter.toLowerCase());
@@ -50,6 +52,15 @@ function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: readonl
   };
   const follows = (events: string | undefined, { load }: RawOutage): boolean =>
     events === undefined || events.split(' + ').every((text) => load.events.some((event) => event.text === text));
+
+  if (loads.some((load) => isInMatrix(load, run))) {
+    const worst = open.length > 0 ? open : outages;
+    const [, length, after, rows] = OF_MATRIX.exec(clause) ?? [];
+    const hasLength = open.length > 0 ? length === undefined : isFigure(length ?? '', Math.max(...worst.map(({ ms }) => ms)));
+    return (
+      hasLength && rows === rowsText(new Set(worst.map(({ load }) => load)).size, loads) && worst.every((each) => follows(after, each))
+    );
+  }
 
   const [isUnended, event, places = ''] = UNENDED.exec(clause) ?? [];
   if (isUnended) {

@@ -3,7 +3,7 @@
 import { isTrue } from './check-charts.ts';
 import { staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
-import { checkExtremes, isInMatrix, OF_EXTREMES } from './check-matrices.ts';
+import { checkRanges, checkTotals, isInMatrix, matrixSteps, OF_RANGES, OF_TOTALS, rowsText } from './check-matrices.ts';
 import { checkOutages, outagesIn } from './check-outages.ts';
 import { checkRowValues, clausesIn, namesRow } from './check-row-values.ts';
 import { hasPhases, isFigure, loadOf, type PrintedTable } from './check-tables.ts';
@@ -29,11 +29,11 @@ const OF_OUTAGES = /did not resume|outage/i;
 /** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
   const losses = lossesIn(run, tables);
-  const outages = outagesIn(run, tables).filter(({ load }) => !isInMatrix(load, run));
+  const outages = outagesIn(run, tables);
   const sentences = conclusion.split(/(?<=\.) (?=[A-Z\d])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
   const about = (topic: RegExp): string[] => sentences.filter((sentence) => topic.test(sentence));
   const others = sentences.filter(
-    (sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES, OF_EXTREMES].some((topic) => topic.test(sentence)),
+    (sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES, OF_RANGES, OF_TOTALS].some((topic) => topic.test(sentence)),
   );
   const hasLoss = losses.some(({ value }) => value > 0);
   return [
@@ -41,7 +41,8 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
     ...checkUnknownLosses(run, [...about(OF_LOSSES), ...about(OF_UNKNOWN_LOSSES)].join(' '), losses),
     ...(hasLoss && !OF_LOSSES.test(sentences[0] ?? '') ? [`"${conclusion}" does not begin with the lost writes`] : []),
     ...checkOutages(about(OF_OUTAGES), outages, run),
-    ...checkExtremes(run, about(OF_EXTREMES)),
+    ...checkRanges(run, about(OF_RANGES)),
+    ...checkTotals(run, about(OF_TOTALS)),
     ...checkFacts(run, others, sentences.length),
   ];
 }
@@ -61,8 +62,8 @@ function checkFacts(run: RawRun, sentences: readonly string[], all: number): str
   });
   const problems = wrong.map(([load]) => `the headline has no true sentence about ${load?.sweep}`);
   const said = sentences.slice(sweeps.length);
-  // A headline without any other fact has the result of a parity step, or says that no write failed.
-  const isUneventful = all === 1 && /^(?:At step ".*", \d of \d followers matched|No write failed)/.test(said[0] ?? '');
+  // A headline without any other fact says that no write failed.
+  const isUneventful = all === 1 && said[0] === 'No write failed.';
   return [...problems, ...checkRequests(run, isUneventful ? [] : said)];
 }
 
@@ -118,16 +119,21 @@ function checkLosses(run: RawRun, text: string, counted: readonly Reading[]): st
     const isTrueTotal = Number(lost) === counted[0]?.value && Number(total) === acknowledgedIn(run.loads[0] as RawLoad);
     return isTrueTotal ? [] : [`"${text}" has wrong counts`];
   }
-  if (counted.every(({ value, load }) => value === 0 || isInMatrix(load, run))) {
-    const [, lost] = LOSS.exec(text) ?? [];
-    return Number(lost) >= counted.reduce((sum, { value }) => sum + value, 0) ? [] : [`"${text}" has a wrong total`];
-  }
+  // A matrix has its total, with the number of its rows.
+  const wrongTotals = matrixSteps(run).flatMap((loads) => {
+    const counts = counted.filter(({ load, value }) => loads.includes(load) && value > 0).map(({ value }) => value);
+    const writes = loads.reduce((sum, load) => sum + acknowledgedIn(load), 0);
+    const words = `${counts.reduce((sum, each) => sum + each, 0)} of ${writes} writes ${rowsText(counts.length, loads)}`;
+    return counts.length === 0 || text.includes(words) ? [] : [`"${text}" lacks "${words}"`];
+  });
+  if (wrongTotals.length > 0 || counted.every(({ value, load }) => value === 0 || isInMatrix(load, run))) return wrongTotals;
   // The sentence names each row of a step that lost writes or changed its leader.
   const mayLose = ({ value, load }: Reading): boolean =>
     value > 0 || load.events.some(({ kind }) => kind === 'promote' || kind === 'takeover');
   const steps = new Set(counted.filter(mayLose).map(({ step }) => step));
   const owed = counted.filter(({ step, load }) => steps.has(step) && !isInMatrix(load, run)).map(({ load }) => load);
-  return checkRowValues(text, run, owed, (said, load) => {
+  const ofListed = text.replace(/;[^;]* rows(?=[;.])/g, '');
+  return checkRowValues(ofListed, run, owed, (said, load) => {
     const { value = 0, words = '#' } = counted.find((each) => each.load === load) ?? {};
     const zero = words === '#' ? 'none' : 'an unknown number';
     return said.replace(/ writes?$/, '') === (value === 0 ? zero : `${words.replace('#', `${value}`)} of ${acknowledgedIn(load)}`);

@@ -24,7 +24,7 @@ export function checkTerminal(stdout: string, run: RawRun, table: PrintedTable, 
   return hidden.map((what) => `the terminal lacks ${what}`);
 }
 
-function hiddenRows(stdout: string, rows: PrintedTable['rows'], followsMatrices: boolean): string[] {
+function hiddenRows(stdout: string, rows: PrintedTable['rows'], hasMatrices: boolean): string[] {
   const lines =
     stdout
       .split(/^Latency in ms.*\n/m)[1]
@@ -33,8 +33,8 @@ function hiddenRows(stdout: string, rows: PrintedTable['rows'], followsMatrices:
   const cellsByLine = lines.map((line) => line.trim().split(/ {2,}/));
   const hidden = rows.filter((row) => {
     const required = NEVER_HIDDEN.flatMap((heading) => row[heading] || []).filter(
-      // After matrices, the list lacks the columns that only their rows need.
-      (cell) => !followsMatrices || !/^(?:0|0 %|-)$/.test(cell),
+      // Beside matrices, the list lacks the columns that only their rows need.
+      (cell) => !hasMatrices || !/^(?:0|0 %|-)$/.test(cell),
     );
     const isRow = (cells: string[]): boolean =>
       cells.every((cell) => Object.values(row).some((value) => value.replace(/^> /, '') === cell || isRounded(cell, value)));
