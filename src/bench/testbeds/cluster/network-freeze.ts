@@ -5,16 +5,21 @@
  *
  * A freeze belongs to the node that led when it began (store/core/freeze.ts). That node may be paused or replaced before the freeze ends.
  */
+import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import { hasEffect, TRAITS } from '../../../cluster/model/action.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { traitsOf } from '../../../traits/traits.ts';
+import type { PlanRun } from '../../execute/execute-plan.ts';
 import { isScenario, type Step } from '../../plan/plan.ts';
-import type { StepContext } from './step-context.ts';
+import type { ExperimentCluster } from './open-cluster.ts';
 
-type Context = Pick<StepContext, 'cluster' | 'control' | 'plan' | 'recorder' | 'nowMs'>;
+interface Context extends Pick<PlanRun, 'plan' | 'recorder' | 'nowMs'> {
+  readonly cluster: ExperimentCluster;
+  readonly control: ClusterControl;
+}
 
 export class NetworkFreeze {
   #isFrozen = false;
