@@ -84,7 +84,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   if (!dryRun) context.setInterruptMessage(`interrupted after the promotion: ${outcome((_, text) => text)}`);
   // This waits for the followers. An epoch is open with a majority, and until the others have responded, they are connecting.
   const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context);
-  const { needs_copy: _, ...row } = answer;
+  const { needs_copy: _, recovered_from: _sources, ...row } = answer;
   context.out.result({
     table: () => [outcome(paint), ...(wasLeader ? [] : adviceOnCopies(answer, cluster))].join('\n'),
     json: answer,
@@ -117,7 +117,7 @@ function fateOfLostWrites(cluster: Cluster): string {
 }
 
 function describeAnswer(answer: Outcome, wasLeader: boolean, nodes: number, paint: Context['out']['paint']): string {
-  const { node, dry_run: isDryRun, missing, recovered, write_quorum: quorum } = answer;
+  const { node, dry_run: isDryRun, missing, recovered, recovered_from: sources, write_quorum: quorum } = answer;
   const isAgain = wasLeader && !answer.forced;
   const leads = `${node} leads ${isAgain ? 'already' : 'now'}, with write quorum ${quorum}`;
   const prediction = isAgain ? `${node} leads already, and would have write quorum ${quorum}` : `${node} could lead`;
@@ -130,9 +130,11 @@ function describeAnswer(answer: Outcome, wasLeader: boolean, nodes: number, pain
     describeNodes(answer, nodes),
     ...(answer.forced ? [`by force: acknowledged writes that ${given} may be lost; ${answer.fate}`] : describeKept(answer)),
   ];
-  // A database does not count the writes of its other clients.
-  const writes = answer.log === undefined ? count(recovered, 'write') : `${recovered} of kvctl's writes`;
-  if (recovered > 0) lines.push(`${writes} that it lacked came from the others`);
+  if (sources !== undefined) {
+    // A database does not count the writes of its other clients.
+    const counted = answer.log === undefined ? count(recovered ?? 0, 'write') : `${recovered} of kvctl's writes`;
+    lines.push(`${recovered === null ? 'the writes' : counted} that it lacked came from ${list(sources)}`);
+  }
   return lines.join('\n');
 }
 

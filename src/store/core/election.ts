@@ -16,6 +16,7 @@
  *
  * The names of the phases are those of the HTTP API, and so cannot change.
  */
+import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import { ElectionRequests } from './election-requests.ts';
 import type { Follower } from './follower.ts';
@@ -289,6 +290,10 @@ export class Election {
   /** Returns the number of rows that this node has copied from the voters. */
   get recovered(): number {
     return this.#gathering.recovered;
+  }
+
+  get recoveredFrom(): readonly NodeId[] {
+    return [...this.#gathering.sources].sort(compareNodeIds);
   }
 
   /** Returns true if other nodes may have promised an epoch to this one. */

@@ -5,7 +5,7 @@
  */
 import type { Follower } from './follower.ts';
 import type { Host, NodeId, NodePosition, RowsResponse } from './message.ts';
-import { isNewer, maxVersion, type Version } from './version.ts';
+import { formatVersion, isNewer, maxVersion, type Version } from './version.ts';
 
 interface PromisedNode {
   readonly position: NodePosition;
@@ -21,6 +21,8 @@ interface Page {
 export class Gathering {
   /** Number of rows that this node took over from others. */
   recovered = 0;
+  /** The nodes that have handed over a row which this node lacked. */
+  readonly sources = new Set<NodeId>();
   readonly #follower: Follower;
   readonly #host: Host;
   readonly #promised = new Map<NodeId, PromisedNode>();
@@ -71,17 +73,27 @@ export class Gathering {
     this.#pages = [];
     // Rows of later epochs are left out, because no responder belongs to their lineage.
     const reached = follower.position.watermark.epoch;
-    const records = pages.flatMap(({ response }) => response.rows.filter(({ version }) => version.epoch <= reached));
+    const handedOver = pages.flatMap(({ node, response }) =>
+      response.rows.filter(({ version }) => version.epoch <= reached).map((record) => ({ node, record })),
+    );
+    const records = handedOver.map(({ record }) => record);
     if (records.length === 0) {
       this.#advance(pages);
       return false;
     }
     this.#host.persist({ records, previousOf: [...new Set(records.map(({ key }) => key))] }, (previous) => {
-      for (const { key, version } of records) {
+      // Several nodes can hand over the same row at once.
+      const taken = new Set<string>();
+      for (const { node, record } of handedOver) {
+        const { key, version } = record;
         const before = previous.get(key) ?? null;
-        if (before === null || isNewer(version, before.version)) this.recovered += 1;
+        if (before === null || isNewer(version, before.version)) {
+          taken.add(formatVersion(version));
+          this.sources.add(node);
+        }
         follower.newest = maxVersion(follower.newest, version);
       }
+      this.recovered += taken.size;
       this.#advance(pages);
     });
     return true;

@@ -150,6 +150,8 @@ export interface PromoteSuccess {
   readonly isForced: boolean;
   /** Number of rows that this node has copied from others. */
   readonly recovered: number;
+  /** The nodes that have handed over such a row. */
+  readonly recoveredFrom: readonly NodeId[];
   readonly quorum: number;
 }
 

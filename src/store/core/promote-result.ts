@@ -33,7 +33,7 @@ export function summaryOfLeader(leader: Leader): PromotionSummary {
   const missing = leader.links.filter(({ node, isUp }) => !isUp || !reached.includes(node)).map(({ node }) => node);
   const responders = reached.filter((node) => !missing.includes(node));
   const { epoch, quorum, kMin } = leader;
-  return { epoch, responders, missing, losslessForQuorum: 0, kMin, isForced: false, recovered: 0, quorum };
+  return { epoch, responders, missing, losslessForQuorum: 0, kMin, isForced: false, recovered: 0, recoveredFrom: [], quorum };
 }
 
 /** The same for a request that has waited for an epoch which an earlier request had won. */
@@ -42,9 +42,9 @@ export function summaryOfOpening(leader: Leader): PromotionSummary {
   return { ...summaryOfLeader(leader), isForced: opening?.isForced ?? false, losslessForQuorum: opening?.certainForQuorum ?? 0 };
 }
 
-export function summaryOfElection({ epoch, quorum, isUnsafe, recovered, assessment }: Election): PromotionSummary {
+export function summaryOfElection({ epoch, quorum, isUnsafe, recovered, recoveredFrom, assessment }: Election): PromotionSummary {
   const { responders, missing, losslessForQuorum, kMin } = assessment;
-  return { epoch, responders, missing, losslessForQuorum, kMin, isForced: isUnsafe, recovered, quorum: quorum.quorum };
+  return { epoch, responders, missing, losslessForQuorum, kMin, isForced: isUnsafe, recovered, recoveredFrom, quorum: quorum.quorum };
 }
 
 function detailOf({ assessment }: Election): WriteFailure['detail'] {

@@ -22,7 +22,7 @@ export function promoteHandlers({ runtime, nodeName, streams }: NodeContext): Ha
         timeoutMs: body.timeout_ms ?? PROMOTE_TIMEOUT_MS,
       });
       if (!result.ok) throw new KvctlError(result.code, result, result.detail);
-      const { isDryRun, epoch, responders, missing, losslessForQuorum, kMin, isForced, recovered, quorum } = result;
+      const { isDryRun, epoch, responders, missing, losslessForQuorum, kMin, isForced, recovered, recoveredFrom, quorum } = result;
       return {
         node: nodeName(),
         dry_run: isDryRun,
@@ -33,6 +33,7 @@ export function promoteHandlers({ runtime, nodeName, streams }: NodeContext): Ha
         k_min: kMin,
         forced: isForced,
         recovered,
+        ...(recoveredFrom.length > 0 && { recovered_from: [...recoveredFrom] }),
         write_quorum: quorum,
       };
     },

@@ -11,7 +11,7 @@ import type { Opening } from './opening.ts';
 import { changeQuorum } from './quorum-change.ts';
 import { requireQuorumInRange } from './refusals.ts';
 import { whileReleased } from './release.ts';
-import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
+import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 import { Takeover, type TakeoverOrder } from './takeover.ts';
 import { judgePromotion, type PromotionVerdict, whyCannotCatchUp } from './verdict.ts';
 
@@ -26,8 +26,8 @@ const POLL_MS: Ms = 5;
 interface PromotionOutcome {
   readonly verdict: PromotionVerdict;
   readonly assessment: Assessment;
-  /** How many of kvctl's writes the candidate received. */
-  readonly recovered: number;
+  /** How many of kvctl's writes the candidate has received from the source; null if it has received some, and their number is unknown. */
+  readonly recovered: number | null;
   /** The nodes that do not replicate from the new primary. */
   readonly missing: readonly number[];
 }
@@ -117,18 +117,29 @@ async function replacePrimary(
   // `atCommit` was observed before the candidate began to lead. PostgreSQL applies the rest of its received log during the promotion, so it
   // is observed again to count those writes, too.
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
-  // `head` is the version of kvctl's newest write. Its remainder is the number of that write, without the epoch.
-  const writesBefore = (verdict.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
-  const writesAfter = (promoted ?? atCommit).head % EPOCH_SIZE;
-  const recovered = writesAfter - writesBefore;
+  const recovered = countRecovered(assessment, candidate, promoted ?? atCommit);
   const missing = [...new Set([...assessment.unreachable, ...replicas.needingCopy])];
-  return { verdict, assessment, recovered: Math.max(0, recovered), missing };
+  return { verdict, assessment, recovered, missing };
+}
+
+/** Writes that the candidate had received before the promotion do not count, even if it applies them only now. */
+function countRecovered({ source, observations }: Assessment, candidate: number, after: Observation): number | null {
+  const before = observations[candidate];
+  if (before == null || source === candidate) return 0;
+  // `head` is the version of kvctl's newest write. Its remainder is the number of that write, without the epoch.
+  const applied = Math.max(0, (after.head % EPOCH_SIZE) - (before.head % EPOCH_SIZE));
+  // `head` counts only what is applied, so it does not show where the candidate's own log had ended.
+  if (applied === 0 || before.received <= before.position) return applied;
+  return (observations[source]?.received ?? 0) > before.received ? null : 0;
 }
 
 /** Returns the nodes that do not follow the primary in time. */
-async function awaitFollowers({ leadership, replicas, servers, network, time }: GatewayContext, nodes: number[]): Promise<number[]> {
+async function awaitFollowers(context: GatewayContext, nodes: number[]): Promise<number[]> {
+  const { leadership, replicas, servers, network, readings, config, time } = context;
   const { roles, linkGeneration } = leadership;
-  const withinMs = FOLLOW_MS + Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
+  // A standby changes to the new primary only when it has applied the log of the old one.
+  const withinMs =
+    FOLLOW_MS + readings.replayDelayMs(config.settings) + Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
   const follows = async (node: number): Promise<boolean> => {
     const seen = replicas.isStreaming(node, linkGeneration) ? await servers.tryObserve(node) : null;
     return seen?.isComplete === true && seen.isStreaming;
@@ -160,6 +171,7 @@ function toResponse(
     recovered,
     write_quorum: order.quorum,
   };
+  if (recovered !== 0) response.recovered_from = [servers.idOf(assessment.source)];
   if (!isDryRun && !engine.rollsBack) response.needs_copy = servers.idsOf(replicas.needingCopy);
   if (engine.control !== null) response.log = { source: servers.idOf(assessment.source), compared };
   if (verdict.doubts.length > 0) response.doubts = [...verdict.doubts];

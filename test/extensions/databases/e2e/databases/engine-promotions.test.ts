@@ -93,7 +93,7 @@ test('PostgreSQL promotes a standby although the longest WAL ends within a recor
   await killNode('n1');
   await healAll();
 
-  expect(await run('promote', 'n3')).toContain("1 of kvctl's writes that it lacked came from the others");
+  expect(await run('promote', 'n3')).toContain("1 of kvctl's writes that it lacked came from n2");
   expect(await valueAt('n3', 'a')).toBe(1);
   // This write needs n2, so n2 follows the new timeline.
   await put('b', '2');
