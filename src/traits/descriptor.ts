@@ -2,9 +2,11 @@
  * What is particular to a database that kvctl can start and measure, as data. Each has one such record in descriptors/, which
  * descriptors.ts lists. Commands, plans, reports and pages ask it and compare no names.
  */
+
 import type { Ms } from '../lib/units.ts';
 import type { EngineName } from '../store/api/store.ts';
 import type { ConfigLine, Setting, Topology } from './advice/topology.ts';
+import type { DatabaseSetting } from './database-settings.ts';
 
 /** What differs between the stores of a cluster: databases, and kvctl's own nodes. */
 export interface StoreTraits {
@@ -50,8 +52,10 @@ export interface StoreTraits {
    * majority survives fewer failures than a quorum of all followers.
    */
   readonly successor: 'elected' | 'by majority' | 'any';
-  /** What replaces a dead leader, for users who ask kvctl for that; null if kvctl's nodes do it. */
+  /** What replaces a dead leader, for users who ask kvctl for that; null if the nodes do it themselves. */
   readonly failoverBy: string | null;
+  /** The settings that a user can give to a cluster of this database. */
+  readonly databaseSettings: readonly DatabaseSetting[];
   /** The statement with which an administrator changes a setting of a running server; null if there is none. */
   readonly settingStatement: string | null;
   /** True if the data of a node name the ports of the others, so that these cannot change. */

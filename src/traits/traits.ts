@@ -33,6 +33,7 @@ const KVCTL: StoreTraits = {
   keepsTombstones: true,
   successor: 'by majority',
   failoverBy: null,
+  databaseSettings: [],
   settingStatement: null,
   storesPorts: false,
   copiesOldLeader: false,

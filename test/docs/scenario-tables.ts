@@ -2,7 +2,7 @@
 import { parse } from 'yaml';
 import { z } from 'zod';
 import type { Metric } from '../../src/bench/analysis/metrics/metric.ts';
-import { ACTION_KINDS, promotionStep, STEP_KINDS, STEPS, SWEEP_PARAMETERS, scenarioSchema } from '../../src/bench/scenario/schema.ts';
+import { ACTION_KINDS, promotionStep, STEP_KINDS, STEPS, SWEEP_NAMES, scenarioSchema } from '../../src/bench/scenario/schema.ts';
 import { codeList, table } from './markdown.ts';
 
 interface Schema {
@@ -75,7 +75,7 @@ export function scenarioTables(): Readonly<Record<string, readonly string[]>> {
   return {
     fields: fieldTable(scenario),
     cluster: fieldTable(scenario.properties?.['cluster'] ?? {}),
-    steps: [...stepTable(otherSteps), '', `A sweep can vary ${codeList(SWEEP_PARAMETERS)}.`],
+    steps: [...stepTable(otherSteps), '', `A sweep can vary ${codeList(SWEEP_NAMES)}.`],
     requests: requestTable(),
     'stale-reads': fieldTable(stepSchema('stale-reads')),
     actions: stepTable(ACTION_KINDS),

@@ -2,6 +2,7 @@
  * The conditions under which a row was measured. Each has one entry in `CONDITIONS`, and row-conditions.ts records its value.
  * Captions, titles, tables and `compare` use `sharedConditions` and `differingConditions`.
  */
+import { ALL_SETTINGS } from '../../cluster/spec/spec.ts';
 import { count } from '../../lib/text.ts';
 import { exactPercent } from '../../lib/units.ts';
 
@@ -28,6 +29,27 @@ interface Condition {
 
 /** The value of `rate` or `concurrency` if a load changes it in stages. */
 export const CHANGING = 'changing';
+
+const SETTING_PREFIX = 'settings.';
+/** The failover has a parameter of its own. */
+type SweptSetting = Exclude<(typeof ALL_SETTINGS)[number], 'FAILOVER_MS'>;
+export type SettingParameter = `${typeof SETTING_PREFIX}${SweptSetting}`;
+
+/** The names under which a sweep varies a setting. A setting that is not swept is a part of the condition `settings`. */
+export const SETTING_PARAMETERS = ALL_SETTINGS.filter((name) => name !== 'FAILOVER_MS').map(
+  (name): SettingParameter => `${SETTING_PREFIX}${name}`,
+);
+
+/** Returns the name of the setting that a parameter of a sweep varies; null for any other parameter. */
+export function settingOfParameter(parameter: string): string | null {
+  return parameter.startsWith(SETTING_PREFIX) ? parameter.slice(SETTING_PREFIX.length) : null;
+}
+
+/** Returns a record with an entry for each swept setting. */
+export function bySettingParameter<Entry>(entryOf: (name: string) => Entry): Record<SettingParameter, Entry> {
+  const entries = SETTING_PARAMETERS.map((parameter) => [parameter, entryOf(`${settingOfParameter(parameter)}`)]);
+  return Object.fromEntries(entries);
+}
 
 /** In the order of a caption. */
 const ENTRIES = {
@@ -94,11 +116,17 @@ const ENTRIES = {
   faults: { of: 'cluster', noun: 'faults', phrase: (value) => value },
   delay: { of: 'cluster', noun: 'delay', unit: 'ms', phrase: describeDelay },
   loss: { of: 'cluster', noun: 'loss', phrase: (value) => `loss ${value}` },
-  failover: { of: 'cluster', noun: 'failover', isNumber: true, phrase: (value) => `failover after ${value}` },
+  failover: {
+    of: 'cluster',
+    noun: 'failover',
+    isNumber: true,
+    phrase: (value, { store }) => (store?.startsWith('etcd') ? `election timeout ${value}` : `failover after ${value}`),
+  },
   store: { of: 'cluster', noun: 'store', phrase: (value) => value },
   program: { of: 'cluster', noun: 'program', default: 'kvctl', phrase: (value) => value },
   target: { of: 'cluster', noun: 'target', phrase: () => null },
   settings: { of: 'cluster', noun: 'settings', phrase: (value) => value },
+  ...bySettingParameter((name): Condition => ({ of: 'cluster', noun: name, phrase: (value) => `${name}=${value}` })),
   // A report has the seed below its title, and in the command that repeats the run.
   seed: { of: 'cluster', noun: 'seed', isNumber: true, phrase: () => null },
 } as const satisfies Record<string, Condition>;

@@ -21,10 +21,11 @@ interface MarkedAction {
   /** Absent for a failover, which is no action of the run. */
   readonly action?: Action;
   readonly beganMs?: Ms;
+  readonly gatheredFrom?: readonly string[] | undefined;
 }
 
 /** What a report needs to know of an action besides its kind and its nodes. */
-type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced' | 'quorum' | 'began_ms'>;
+type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced' | 'gathered_from' | 'quorum' | 'began_ms'>;
 
 function operandsOf(action: Action | undefined): Operands {
   if (action?.kind === 'quorum') return { quorum: action.quorum };
@@ -56,6 +57,7 @@ export class Marks {
     const { kind, text, nodes, pairs = [] } = action;
     let operands = operandsOf(action.action);
     if (action.beganMs !== undefined) operands = { ...operands, began_ms: action.beganMs };
+    if (action.gatheredFrom !== undefined) operands = { ...operands, gathered_from: [...action.gatheredFrom] };
     for (const fault of this.#faults) {
       if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
     }

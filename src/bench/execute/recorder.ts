@@ -28,7 +28,6 @@ import {
   clusterConditions,
   foundConditions,
   injectedFaults,
-  settingsCondition,
   workloadConditions,
 } from '../analysis/rows/row-conditions.ts';
 import { overlappingQuorums } from '../analysis/rows/row-reliability.ts';
@@ -69,6 +68,7 @@ import {
 import { withAudit } from './add-audit.ts';
 import { isAboutLost, judgeThreshold, unmeasured } from './judge-threshold.ts';
 import { Marks } from './marks.ts';
+import { settingConditions } from './setting-conditions.ts';
 
 /** The cluster as it was when a row was measured. */
 export interface ClusterFacts extends BenchCluster {
@@ -206,15 +206,19 @@ export class Recorder {
       after,
     };
     const planned = { ...ofLoad, quorum: `${row.quorum}`, seed: `${seed}` };
-    return { ...planned, ...clusterConditions(cluster), ...this.#testbedConditions(testbed, row), ...cluster.conditions };
+    return {
+      ...planned,
+      ...clusterConditions(cluster),
+      ...this.#testbedConditions(testbed, row),
+      ...cluster.conditions,
+      ...settingConditions(this.#plan, step),
+    };
   }
 
   #testbedConditions(testbed: TestbedChoice, row: RowValues): Conditions {
     switch (testbed.kind) {
-      case 'temporary': {
-        const { settings, target } = testbed.spec;
-        return { ...injectedFaults(this.marks.list(row.ended_ms), row.began_ms), settings: settingsCondition(settings), target };
-      }
+      case 'temporary':
+        return { ...injectedFaults(this.marks.list(row.ended_ms), row.began_ms), target: testbed.spec.target };
       case 'running':
         return foundConditions(testbed.view.settings);
       case 'program':

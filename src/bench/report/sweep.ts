@@ -10,7 +10,7 @@
 
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { list } from '../../lib/text.ts';
-import { CONDITIONS, readPlaceText } from '../analysis/conditions.ts';
+import { bySettingParameter, CONDITIONS, readPlaceText } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, Row } from '../analysis/schemas/result-schema.ts';
 import { quorums } from './format.ts';
@@ -46,6 +46,7 @@ export const PARAMETERS: Readonly<Record<Parameter | 'load', ParameterWords>> = 
   read_from: { ...CONDITIONS.read_from, axis: 'nodes that get the reads' },
   read_quorum: { ...CONDITIONS.read_quorum, axis: 'read quorum: nodes that one read asks' },
   failover: { ...CONDITIONS.failover, axis: 'how long the leader must be silent before another node takes over' },
+  ...bySettingParameter((name) => ({ noun: name, axis: name })),
   from: { noun: 'time', axis: 'time since the load began' },
   // Charts compare the loads that belong to no sweep by their names.
   load: { noun: 'load', axis: 'load' },

@@ -1,6 +1,6 @@
 /**
- * A sweep of `followers`, `store` or `failover` starts new clusters, which have none of the keys, faults and settings of earlier steps.
- * This file finds the steps whose author must have expected otherwise.
+ * A sweep of `followers`, `store`, `failover` or a setting starts new clusters, which have none of the keys, faults and settings of earlier
+ * steps. This file finds the steps whose author must have expected otherwise.
  */
 import type { Action } from '../../cluster/model/action.ts';
 import { list } from '../../lib/text.ts';

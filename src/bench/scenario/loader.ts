@@ -6,7 +6,7 @@
  */
 
 import type { z } from 'zod';
-import { explainRefusedSettings } from '../../cluster/spec/spec.ts';
+import { explainRefusedSetting, SETTINGS } from '../../cluster/spec/spec.ts';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { list, shortened } from '../../lib/text.ts';
@@ -17,7 +17,7 @@ import { findUnindented, type UnindentedFields } from './indentation.ts';
 import { leadingZeroMistakes } from './leading-zero.ts';
 import { withoutEmptySections, withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
-import { ACTION_KINDS, AFTER_KINDS, type Scenario, STEP_KINDS, STEPS, scenarioSchema } from './schema.ts';
+import { ACTION_KINDS, AFTER_KINDS, type Scenario, STEP_KINDS, STEPS, SWEEP_NAMES, scenarioSchema } from './schema.ts';
 
 export interface LoadedScenario {
   readonly scenario: Scenario;
@@ -159,12 +159,21 @@ function explainUnknownFields(issue: UnknownFieldsIssue, source: YamlSource, pat
     const asSweep = STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, source, path)), WITH_FIELDS);
     return explainAll(asSweep.error?.issues ?? [], source, path);
   }
-  // With a database, the list of kvctl's own settings would offer names that are refused, too.
+  // The schema has the settings of all stores, of which a message lists only those of the cluster's store.
   const engine = ENGINES.find((name) => name === valueAt(source.data, ['cluster', 'store']));
-  if (engine !== undefined && path.join('.') === 'cluster.settings') return [{ path, message: explainRefusedSettings(traitsOf(engine)) }];
+  const isSettings = path.join('.') === 'cluster.settings';
+  if (engine !== undefined && isSettings) return issue.keys.map((key) => ({ path, message: explainRefusedSetting(traitsOf(engine), key) }));
   // `WITH_FIELDS` has put the allowed fields into the message.
-  const allowed = issue.message.split(',');
-  return issue.keys.map((key) => unknownField(path, key, got, allowed));
+  const allowed = isSettings ? SETTINGS : issue.message.split(',');
+  if (path.at(-1) !== 'sweep' || !isStep(path.slice(0, -1))) return issue.keys.map((key) => unknownField(path, key, got, allowed));
+  return issue.keys.map((key) => {
+    const [, name] = /^settings\.(.*)/s.exec(key) ?? [];
+    if (name === undefined) return unknownField(path, key, got, SWEEP_NAMES);
+    if (engine !== undefined && name !== 'FAILOVER_MS')
+      return { path: [...path, key], message: explainRefusedSetting(traitsOf(engine), name) };
+    const ofNodes = SETTINGS.map((each) => (each === 'FAILOVER_MS' ? 'failover' : `settings.${each}`));
+    return unknownField(path, key, got, ofNodes);
+  });
 }
 
 /** Explains the unknown field `key` of a mapping. It tries the most specific hint first, and lists the allowed fields last. */

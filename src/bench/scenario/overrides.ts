@@ -97,13 +97,16 @@ function hasDanglingAlias(document: Document): boolean {
   return isDangling;
 }
 
+/** The dot of a swept `settings.NAME` belongs to the name of one field. */
+const DOT_OF_PATH = /(?<!\.sweep\.settings)\./;
+
 /**
  * Splits the text into the segments of its path and the value. A path may itself contain `=`, as in `expect.quorum=5=[med>200]`. So the
  * split is at the first `=` that follows a path which exists in `data`, or else at the first `=`. A text without `=` gives an empty path.
  */
 function splitOverride(data: unknown, text: string): [segments: string[], valueText: string] {
   const cuts = [...text.matchAll(/=/g)].map(({ index }) => index);
-  const segmentsUntil = (cut: number) => text.slice(0, cut).trim().split('.');
+  const segmentsUntil = (cut: number) => text.slice(0, cut).trim().split(DOT_OF_PATH);
   const cut = cuts.find((at) => hasPath(data, segmentsUntil(at))) ?? cuts[0];
   return cut === undefined ? [[''], ''] : [segmentsUntil(cut), text.slice(cut + 1)];
 }

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
-import { DEFAULT_SEED, SETTINGS } from '../../cluster/spec/spec.ts';
+import { ALL_SETTINGS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { DELAY_KINDS, meanOf, parseDistribution } from '../../lib/distribution.ts';
 import { API_ERRORS } from '../../lib/errors.ts';
@@ -14,6 +14,7 @@ import { list } from '../../lib/text.ts';
 import { parseDuration } from '../../lib/units.ts';
 import { MAX_KEY_BYTES } from '../../store/api/key.ts';
 import { ENGINES, STORES } from '../../store/api/store.ts';
+import { bySettingParameter, settingOfParameter } from '../analysis/conditions.ts';
 import { EXECUTORS, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '../plan/load.ts';
 
 const NAME = /^[a-z0-9][a-z0-9-]{0,39}$/;
@@ -146,6 +147,10 @@ const promotion = z.strictObject({
     .boolean()
     .optional()
     .describe("Promotes it even if acknowledged writes can be lost, as `promote --force` does. kvctl's own nodes still need a majority."),
+  gather: z
+    .enum(['all', 'none'])
+    .optional()
+    .describe('With `all` (default), the node first takes the writes that it lacks from the others. `none` needs `force: true`.'),
 });
 export const promotionStep = promotion.extend({
   expect: z.enum(['ok', 'refused']).optional().describe('The expected outcome of the promotion. Not allowed in `during`.'),
@@ -193,14 +198,28 @@ const values = z.union([z.string(), z.number(), z.array(value).min(1).max(MAX_EN
 const { concurrency, rate, writes, keys, value_bytes, read_share, read_from, read_quorum } = load.shape;
 /** The parameters that a sweep can vary, each with the schema of its values: first those of the load, then all others. */
 const LOAD_PARAMETERS = { concurrency, rate, writes, keys, value_bytes, read_share, read_from, read_quorum } as const;
-export const SWEPT_VALUES = { quorum, delay, loss: share, down: followers, followers, store, failover, ...LOAD_PARAMETERS } as const;
+/** The value of a setting is checked with the cluster of its row. */
+const SETTING_VALUES = bySettingParameter(() => value);
+export const SWEPT_VALUES = {
+  quorum,
+  delay,
+  loss: share,
+  down: followers,
+  followers,
+  store,
+  failover,
+  ...LOAD_PARAMETERS,
+  ...SETTING_VALUES,
+} as const;
 export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
+/** The parameters as messages list them. */
+export const SWEEP_NAMES = [...SWEEP_PARAMETERS.filter((parameter) => settingOfParameter(parameter) === null), 'settings.NAME'];
 export const SWEPT_LOAD = Object.keys(LOAD_PARAMETERS) as (keyof typeof LOAD_PARAMETERS)[];
 const sweep = z
   .strictObject(Object.fromEntries(SWEEP_PARAMETERS.map((parameter) => [parameter, values.optional()])))
   .refine((given) => Object.keys(given).length > 0, {
-    message: `expected one of ${SWEEP_PARAMETERS.join(', ')}`,
+    message: `expected one of ${SWEEP_NAMES.join(', ')}`,
     // A sweep whose only parameter is misspelt already has an error, and should not also be reported as empty.
     when: ({ issues }) => issues.length === 0,
   })
@@ -367,11 +386,11 @@ export const scenarioSchema = z
           .optional()
           .describe('`delay` (default 0-1000) and `loss` (default 0) of messages to followers.'),
         delay: delay.optional().describe('The same as `network.delay`.'),
-        failover: failover.optional().describe('The election timeout of automatic failover (default off).'),
+        failover: failover.optional().describe('The election timeout of automatic failover (default off), or of etcd (default 2.5s).'),
         settings: z
-          .strictObject(Object.fromEntries(SETTINGS.map((variable) => [variable, setting])))
+          .strictObject(Object.fromEntries(ALL_SETTINGS.map((variable) => [variable, setting])))
           .optional()
-          .describe('Settings of the nodes, as in `kvctl up --set`.'),
+          .describe('Settings of the nodes or of the database, as in `kvctl up --set`.'),
       })
       .refine((cluster) => cluster.delay === undefined || cluster.network?.delay === undefined, {
         path: ['delay'],

@@ -13,6 +13,7 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { jsonStart, list, listItems, plainTyped } from '../../lib/text.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
+import { settingOfParameter } from '../analysis/conditions.ts';
 import { metricSuggestion } from '../analysis/metrics/intended-metric.ts';
 import { findRowMetric, ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
@@ -60,7 +61,7 @@ export interface SpecOptions {
 }
 
 /** The values with which a row of a sweep replaces those of `cluster`. `path` is the place of the sweep in the file. */
-export interface SweptCluster extends Pick<Scenario['cluster'], 'followers' | 'quorum' | 'store' | 'failover'> {
+export interface SweptCluster extends Pick<Scenario['cluster'], 'followers' | 'quorum' | 'store' | 'failover' | 'settings'> {
   readonly path: Path;
 }
 
@@ -69,7 +70,8 @@ export interface SweptCluster extends Pick<Scenario['cluster'], 'followers' | 'q
  * ScenarioMistake.
  */
 export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOptions, swept?: SweptCluster): ClusterSpec {
-  const { network, settings = {}, delay = network?.delay } = scenario.cluster;
+  const { network, delay = network?.delay } = scenario.cluster;
+  const settings = { ...scenario.cluster.settings, ...swept?.settings };
   const { followers, quorum, store, failover } = { ...scenario.cluster, ...swept };
   if (scenario.cluster.failover !== undefined && settings['FAILOVER_MS'] !== undefined) {
     throw new ScenarioMistake(
@@ -83,7 +85,7 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
   }
   const nodeSettings = { ...settings };
   if (failover !== undefined) nodeSettings['FAILOVER_MS'] = msOf(failover);
-  // A database has no settings of nodes. The planner says why it refuses the step.
+  // A database has no fault injection. The planner says why it refuses the step.
   if (isInjecting && !isEngine(store ?? '')) nodeSettings['FAULT_INJECTION'] = 'on';
   const input: ClusterSpecInput = {
     name: clusterName,
@@ -108,6 +110,8 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     if (swept === undefined) throw new ScenarioMistake(path, error.finding);
     // The cluster of the file has passed, so the sweep is the cause: by its own value, or by one that does not fit a field of `cluster`.
     if (path.at(-1) === 'failover' && swept.failover !== undefined) throw new ScenarioMistake([...swept.path, 'failover'], error.finding);
+    if (setting !== undefined && swept.settings?.[setting] !== undefined)
+      throw new ScenarioMistake([...swept.path, `settings.${setting}`], error.finding);
     throw new ScenarioMistake(swept.path, `a row does not fit \`${path.join('.')}\`: ${error.finding}`);
   }
 }
@@ -171,8 +175,8 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
   return load;
 }
 
-/** Returns the action that the field `kind` of a step, or of an entry of `during`, describes. */
-export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: ActionKind): Action {
+/** Returns the action that the field `kind` of a step, or of an entry of `during`, describes. Throws ScenarioMistake. */
+export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: ActionKind, path: Path): Action {
   switch (kind) {
     case 'quorum':
       return { kind, quorum: config.quorum as number };
@@ -191,7 +195,12 @@ export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: Act
     case 'promote': {
       const given = config[kind] as ScenarioPromotion;
       if (typeof given === 'string') return { kind, nodes: given };
-      return given.force ? { kind, nodes: given.node, isForced: true } : { kind, nodes: given.node };
+      const isAlone = given.gather === 'none';
+      if (isAlone && !given.force) {
+        const message = 'expected `force: true` with `gather: none`: the data of one node alone may lack acknowledged writes';
+        throw new ScenarioMistake([...path, kind, 'gather'], message);
+      }
+      return { kind, nodes: given.node, ...(given.force && { isForced: true }), ...(isAlone && { isAlone }) };
     }
     default:
       return { kind, nodes: config[kind] as string };
@@ -224,7 +233,10 @@ export type SweepInput = string | number | readonly (string | number)[];
 export function sweepValues(parameter: SweepParameter, given: SweepInput): Result<string[]> {
   // A delay such as `0-100` is one value, and not a range of values. So is a selector such as `n2,n3`.
   const isOneValue = parameter === 'delay' || parameter === 'failover' || parameter === 'read_from';
-  const expand = (text: string) => (isOneValue ? [text] : expandValues(text));
+  // The values of a setting can be any texts, such as `200ms`.
+  const asTexts = (text: string): string[] | null =>
+    settingOfParameter(parameter) === null ? null : text.split(',').map((part) => part.trim());
+  const expand = (text: string) => (isOneValue ? [text] : (expandValues(text) ?? asTexts(text)));
   const values = Array.isArray(given) ? given.map(String) : expand(`${given}`);
   if (values === null) return fail(`expected values like 1-5 or [1, 3, 5], got ${JSON.stringify(given)}`);
   if (values.length > MAX_STEPS) return fail(`expected at most ${MAX_STEPS} values, got more`);
@@ -380,7 +392,7 @@ function matches(selector: string, { subject, step, kind, valueSelectors }: Expe
 
 /** Splits a selector like `crash quorum=3 delay=50` before each `name=`. It does not split at other spaces, which a value may contain. */
 function wordsOf(selector: string): string[] {
-  return selector.split(/ (?=[a-z_]+=)/);
+  return selector.split(/ (?=[a-z_]+(?:\.\w+)?=)/);
 }
 
 /** Returns why a selector matches no result, and what can be selected instead. */
@@ -395,7 +407,7 @@ function whyUnmatched(selector: string, targets: readonly ExpectationTarget[], {
   if (unknown === undefined) return `no result has ${list(wordsOf(selector))} together`;
   const all = targets.some(({ kind }) => kind === 'row') ? [ALL_ROWS] : [];
   const choice = steps.size === 0 ? 'add a load, a sweep or a parity step' : `select ${[...all, ...steps].join(' or ')}`;
-  const [, parameter] = /^([a-z_]+)=/.exec(unknown) ?? [];
+  const [, parameter] = /^([a-z_]+(?:\.\w+)?)=/.exec(unknown) ?? [];
   if (parameter !== undefined) {
     const known = [...values].filter((value) => value.startsWith(`${parameter}=`));
     if (known.length > 0) return `no result has ${unknown}: select ${known.join(' or ')}`;

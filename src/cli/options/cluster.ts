@@ -41,7 +41,11 @@ export function addClusterOptions(command: Command, defaults: Readonly<Record<'f
     .addOption(choice('--engine <name>', 'store of kvctl, or a real database (default: kvctl)', ENGINE_CHOICES, engineNamed))
     .option('--seed <n>', `seed of the simulated network (default: ${DEFAULT_SEED})`, integer(0))
     .addOption(failoverOption())
-    .option('--set <variable=value>', 'a setting of the nodes, e.g. BATCH_MAX=1 or LOG_LEVEL=debug; may be repeated', collect)
+    .option(
+      '--set <variable=value>',
+      'a setting of the nodes, e.g. BATCH_MAX=1 or synchronous_commit=remote_apply; may be repeated',
+      collect,
+    )
     .option('--port <port>', `port of n1; the others follow (default: ${defaults.port})`, integer(0))
     .addOption(new Option('--target <kind>', 'where the nodes run: processes, or containers (default: local)').choices(TARGETS))
     .option(

@@ -3,14 +3,16 @@ import { Option } from 'commander';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { parseDuration } from '../../lib/units.ts';
 import { expectedOfSetting } from '../../store/api/settings.ts';
+import { ELECTION_TIMEOUT_MS } from '../../traits/database-settings.ts';
 import { parsedBy } from './parsers.ts';
 
 const OFF = 'off';
 
 export function failoverOption(): Option {
-  return new Option('--failover <duration>', `replace a leader that is silent for this long, for example 1s (default: ${OFF})`).argParser(
-    parsedBy(parseFailover),
-  );
+  return new Option(
+    '--failover <duration>',
+    `replace a leader that is silent for this long, for example 1s (default: ${OFF}; etcd: ${ELECTION_TIMEOUT_MS.default / 1000}s)`,
+  ).argParser(parsedBy(parseFailover));
 }
 
 export function failoverSetting(failoverMs: number | undefined): Readonly<Record<string, string>> {

@@ -64,7 +64,7 @@ function forecastTradeoffs(plan: ClusterExperiment): readonly QuorumTradeoffs[] 
   const [delay, followers] = plannedDelays(plan);
   const reachable = followers.filter((id) => plan.testbed.kind === 'temporary' || !plan.testbed.view.unreachable.includes(id));
   return plan.sweeps.flatMap(({ parameter, store }, index) => {
-    if (parameter !== 'quorum') return [];
+    if (parameter !== 'quorum' || rowsOf(plan).some(({ sweep, waitsForReplay }) => sweep === index && waitsForReplay)) return [];
     const costs = rowsOf(plan)
       .filter(({ sweep }) => sweep === index)
       .map(({ quorum, modelMs }) => ({

@@ -77,10 +77,9 @@ function describeStep(step: Step, index: number, steps: readonly Step[]): string
   if (step.kind === 'parity' && step.followsRow) return [`${step.step}: ${step.title}`, '  counts from the last response of the load'];
   if (step.kind !== 'measure') return [`${step.step}: ${step.title}`, ...describeRestores(step), ...describeWait(step)];
   const isFirst = steps.findIndex((each) => each.kind === 'measure' && each.sweep === step.sweep) === index;
+  const cause = step.waitsForReplay ? 'a commit waits for the replay' : 'of the earlier faults';
   const model =
-    step.modelMs === null
-      ? ' (no prediction, because of the earlier faults)'
-      : ` (the model predicts a latency of ${formatMs(step.modelMs)})`;
+    step.modelMs === null ? ` (no prediction, because ${cause})` : ` (the model predicts a latency of ${formatMs(step.modelMs)})`;
   const during = step.during.map(({ atMs, action }) => `  at ${formatMs(atMs)}: ${describeAction(action)}${explainPartition(action)}`);
   const timeouts = timeoutNotes([step]).map((note) => `  ${note}`);
   return [

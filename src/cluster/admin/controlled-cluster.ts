@@ -20,6 +20,8 @@ export interface ControlledCluster {
   readonly isRemote?: boolean | undefined;
   /** The program that a restarted node runs, if it is not kvctl's node. */
   readonly entry?: string | undefined;
+  /** How long after a commit the followers of a database apply it, at the earliest; by default at once. */
+  readonly replayDelayMs?: Ms;
   /** How long restarted nodes may take to become ready. */
   readonly waitTimeoutMs?: Ms | undefined;
 }

@@ -38,6 +38,8 @@ export interface WriteSettings {
   readonly delays: readonly Distribution[];
   /** How many other writes of the load may hold the lock of a row before a write gets it; by default none. */
   readonly lockHolders?: number;
+  /** How long each commit waits for the delay of a replay; by default not at all. */
+  readonly replayWaitMs?: number;
   /** True if the leader reaches too few followers for a write. */
   readonly lacksQuorum?: boolean;
 }

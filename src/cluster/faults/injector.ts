@@ -10,7 +10,7 @@ import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { Advice } from '../../lib/next-step.ts';
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
@@ -52,13 +52,15 @@ export interface ActionResult {
   readonly isObserved: boolean;
   /** The old primary of a database, if a promotion has stopped it. */
   readonly stoppedPrimary?: string;
+  /** The followers from which a new leader has first taken writes; absent if there are none. */
+  readonly gatheredFrom?: readonly string[];
   /** Why a promotion was refused. */
   readonly refusal?: KvctlError;
 }
 
 type StartOutcome = 'ready again' | 'started without a leader';
 
-interface PromotionAttempt extends Pick<ActionResult, 'refusal'> {
+interface PromotionAttempt extends Pick<ActionResult, 'refusal' | 'gatheredFrom'> {
   /** Names the new leader. Absent if the leader is the same as before. */
   readonly sentence?: string;
 }
@@ -176,11 +178,10 @@ export class FaultInjector {
   async #injectPromotion(action: Extract<Action, { kind: 'promote' }>, nodes: readonly string[]): Promise<ActionResult> {
     const [candidate] = this.#addresses(nodes);
     const previous = this.#cluster.leader.id;
-    const { sentence, refusal }: PromotionAttempt = candidate === undefined ? {} : await this.#promote(candidate, action);
+    const { sentence, ...outcome }: PromotionAttempt = candidate === undefined ? {} : await this.#promote(candidate, action);
     const hasNewLeader = sentence !== undefined;
     const detail = sentence ?? `${action.nodes} was refused, or led already`;
-    let result: ActionResult = { detail, nodes, pairs: [], isObserved: hasNewLeader };
-    if (refusal !== undefined) result = { ...result, refusal };
+    let result: ActionResult = { detail, nodes, pairs: [], isObserved: hasNewLeader, ...outcome };
     if (hasNewLeader && (await this.#wasStoppedByPromotion(previous)))
       result = { ...result, detail: `${sentence}; ${previous} was stopped`, stoppedPrimary: previous };
     return result;
@@ -382,12 +383,16 @@ export class FaultInjector {
     this.#leadership.expectPromotion(node.id);
     if (mayDiverge) this.#diverged.add(previous);
     try {
-      const { epoch, responders, missing } = await this.#client.promote(node.url, request);
+      const { epoch, responders, missing, recovered_from: sources = [] } = await this.#client.promote(node.url, request);
       if (mayDiverge) for (const id of missing) this.#diverged.add(id);
       this.#leadership.setLeader(node);
       this.#isLeaderAwaitingHeal = false;
       if (node.id === previous) return {};
-      return { sentence: `${node.id} leads epoch ${epoch} (${responders.length} of ${nodes.length} nodes agreed)` };
+      // The responders of a database have not voted: they are the nodes that follow.
+      const votes = traitsOf(store).successor === 'by majority' ? ` (${responders.length} of ${nodes.length} nodes agreed)` : '';
+      const sentence = `${node.id} leads epoch ${epoch}${votes}`;
+      const gatheredFrom = sources.filter((id) => id !== previous);
+      return gatheredFrom.length === 0 ? { sentence } : { sentence: `${sentence}, with writes from ${list(gatheredFrom)}`, gatheredFrom };
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
       // The promotion was rejected before it changed anything.
@@ -413,7 +418,9 @@ export class FaultInjector {
   /** Returns a timeout from `PROMOTION_TIMEOUT_MS`, the shortest, to `MAX_PROMOTION_MS`. `waitTimeoutMs` is the user's explicit timeout. */
   #promotionTimeoutMs(candidate: NodeAddress): Ms {
     const { nodes, store, waitTimeoutMs } = this.#cluster;
-    const clamp = (wantedMs: Ms): Ms => Math.max(PROMOTION_TIMEOUT_MS, Math.min(wantedMs, MAX_PROMOTION_MS));
+    // A candidate applies what it gathers only after the delay of its replay.
+    const shortestMs = PROMOTION_TIMEOUT_MS + (this.#cluster.replayDelayMs ?? 0);
+    const clamp = (wantedMs: Ms): Ms => Math.max(shortestMs, Math.min(wantedMs, MAX_PROMOTION_MS));
     const isReached = ({ id }: NodeAddress): boolean =>
       !this.cannotFollow(id) && !this.#settings.isCut(candidate.id, id) && !this.#settings.isCut(id, candidate.id);
     // Without faults, the timeout is long, because a follower may need that time to catch up.

@@ -47,9 +47,9 @@ export function resolveSpec(input: ClusterSpecInput & { readonly name: string },
   const { quorum, delay, ...others } = existing;
   const hasSameSize = (input.followers ?? existing.followers) === existing.followers;
   const kept = hasSameSize ? { quorum, delay, ...others } : others;
-  // Only kvctl's own nodes have settings, so a database that is asked for in their place gets none of them.
+  // Each database has its own settings, so it gets none of another store.
   const store = STORES.find((each) => each === input.store) ?? existing.store;
-  const keptSettings = traitsOf(store).hasGateway ? {} : existing.settings;
+  const keptSettings = traitsOf(store).engine === traitsOf(existing.store).engine ? existing.settings : {};
   return parseSpec({ ...kept, ...input, settings: { ...keptSettings, ...input.settings } });
 }
 

@@ -223,7 +223,7 @@ export function describeAction(action: Action): string {
     case 'mend-disk':
       return `${action.kind} ${action.nodes}`;
     case 'promote':
-      return `promote ${action.nodes}${action.isForced ? ' by force' : ''}`;
+      return `promote ${action.nodes}${action.isForced ? ` by force${action.isAlone ? ' without gathering' : ''}` : ''}`;
   }
 }
 

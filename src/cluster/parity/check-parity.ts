@@ -18,6 +18,7 @@ import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { replayDelayMs } from '../../traits/database-settings.ts';
 import { traitsOf } from '../../traits/traits.ts';
 import { findLeaderAmong, type LeaderSearch, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import { isSuspect, versionOf } from '../model/key-verdict.ts';
@@ -266,14 +267,15 @@ class ParityCheck {
   }
 
   /** Returns how long to wait until the replicas of a database have applied its log. `LOG_GRACE_MS` exceeds the default delays. */
-  #logTimeoutMs({ replicas }: NodeStatus, { waitMs, hasSuspects }: CheckpointWait): Ms {
+  #logTimeoutMs({ replicas, engine }: NodeStatus, { waitMs, hasSuspects }: CheckpointWait): Ms {
+    const graceMs = LOG_GRACE_MS + replayDelayMs(engine?.settings);
     // The result of `kvctl parity` depends on the log, so the command waits for it even if it has no time left.
-    if (this.#query.waitsForAll) return Math.max(waitMs, LOG_GRACE_MS);
+    if (this.#query.waitsForAll) return Math.max(waitMs, graceMs);
     const canAllCatchUp = replicas.every((replica) => this.#mayCatchUp(replica));
     // An experiment exceeds its time only if the log must explain a suspect row.
-    if (canAllCatchUp) return hasSuspects ? Math.max(waitMs, LOG_GRACE_MS) : waitMs;
+    if (canAllCatchUp) return hasSuspects ? Math.max(waitMs, graceMs) : waitMs;
     // The gateway waits for every replica, so one that cannot catch up would hold the experiment up for its whole time.
-    return hasSuspects ? LOG_GRACE_MS : Math.min(waitMs, LOG_GRACE_MS);
+    return hasSuspects ? graceMs : Math.min(waitMs, graceMs);
   }
 
   /** Returns true if a follower gets a second reading, once it has reached the checkpoint or has failed to apply the log. */

@@ -20,7 +20,7 @@ export interface NodePlan {
   readonly log: string;
   /**
    * The node's own variables (docs/http.md, "Settings of a node"). The few that every process needs are added when it is
-   * started. For a node of an engine, its ports and its password, from which the driver makes the engine's own configuration.
+   * started. For a node of an engine, its ports, password and settings, from which the driver makes the engine's own configuration.
    */
   readonly environment: Readonly<Record<string, string>>;
 }
@@ -67,7 +67,7 @@ export function planCluster(
         LINK_PORT: `${port + 2 * addresses.length}`,
         PEER_PORT: `${port + 3 * addresses.length}`,
       };
-      return { ...node, environment: { ENGINE: store, ...ports, CLUSTER_TOKEN: token } };
+      return { ...node, environment: { ENGINE: store, ...ports, CLUSTER_TOKEN: token, ...spec.settings } };
     }
     const addressVariables: Record<string, string> = isLocal
       ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: publishedNodes }

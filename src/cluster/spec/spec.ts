@@ -6,9 +6,10 @@
 import { checkDelays, type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { list } from '../../lib/text.ts';
+import { jsonStart, list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
+import { DATABASE_DEFAULTS, DATABASE_SETTINGS, ELECTION_TIMEOUT_MS, parseDatabaseSetting } from '../../traits/database-settings.ts';
 import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../traits/traits.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
@@ -51,7 +52,7 @@ export const DEFAULT_SEED = 10;
 const MAX_FOLLOWERS = 31;
 /** How long closing the connections and the store may take after the response to the last write, in seconds. */
 const CLOSE_S = 10;
-/** The names allowed in ClusterSpec.settings. */
+/** The names allowed in ClusterSpec.settings of kvctl's own store. */
 export const SETTINGS = [
   'REQUEST_TIMEOUT',
   'QUORUM_TIMEOUT_MS',
@@ -65,7 +66,9 @@ export const SETTINGS = [
   'ALLOWED_HOSTS',
   'DIALECT',
   'FAULT_INJECTION',
-];
+] as const;
+/** The names of the settings of all stores. */
+export const ALL_SETTINGS = [...SETTINGS, ...DATABASE_SETTINGS] as const;
 
 /** Checks the options and adds the defaults. Throws `usage`, which says what was expected. */
 export function parseSpec(input: ClusterSpecInput): ClusterSpec {
@@ -82,8 +85,8 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   // Ports below 1024 need root, and the last port must exist, too.
   if (port !== null) integer('--port', port, 1024, 65_536 - portCount({ followers, store }));
   const target = oneOf('--target', input.target ?? 'local', TARGETS);
-  if (traitsOf(store).hasGateway) rejectSettings(traitsOf(store), input.settings ?? {});
-  const settings = parseSettings(input.settings ?? {});
+  const given = input.settings ?? {};
+  const settings = traitsOf(store).hasGateway ? parseDatabaseSettings(traitsOf(store), given) : parseSettings(given);
   return {
     name,
     followers,
@@ -122,18 +125,40 @@ function requireQuorum(store: StoreName, followers: number, quorum: number): voi
   throw usage('--quorum', isFixed ? `${refusal}: omit --quorum, and change the number of members with --followers 2,4,6` : refusal);
 }
 
-/** Throws `usage` if there are any: only kvctl's own nodes have them. */
-function rejectSettings(traits: StoreTraits, settings: ClusterSpec['settings']): void {
-  if (settings['FAILOVER_MS'] !== undefined) throw usage('--failover', `expected none with ${traits.title}: ${traits.failoverBy}`);
-  if (Object.keys(settings).length > 0) throw usage('--set', explainRefusedSettings(traits));
+/** Returns the settings in a fixed order, with their values as the server takes them. Throws `usage`. */
+function parseDatabaseSettings(traits: StoreTraits, given: ClusterSpec['settings']): ClusterSpec['settings'] {
+  const { FAILOVER_MS: failover, ...others } = given;
+  const settings: Record<string, string> = failover === undefined ? {} : { FAILOVER_MS: parseElectionTimeout(traits, failover) };
+  const unknown = Object.keys(others).find((name) => !traits.databaseSettings.some((allowed) => allowed === name));
+  if (unknown !== undefined) throw usage('--set', explainRefusedSetting(traits, unknown), unknown);
+  for (const name of traits.databaseSettings) {
+    const text = others[name];
+    if (text === undefined) continue;
+    const parsed = parseDatabaseSetting(name, text);
+    if (!parsed.ok) throw usage('--set', `${name}: ${parsed.message}`, name);
+    settings[name] = parsed.value;
+  }
+  return settings;
 }
 
-/** Says why a database takes no `--set`, and how its settings are changed instead. */
-export function explainRefusedSettings({ title, settingStatement }: StoreTraits): string {
-  const refusal = `expected none with ${title}, because kvctl passes settings only to the nodes of its own store`;
+/** Throws `usage`. */
+function parseElectionTimeout({ title, successor, failoverBy }: StoreTraits, text: string): string {
+  if (successor !== 'elected') throw usage('--failover', `expected none with ${title}: ${failoverBy}`);
+  const { least, most } = ELECTION_TIMEOUT_MS;
+  const timeoutMs = /^\d+$/.test(text) ? Number(text) : Number.NaN;
+  if (timeoutMs >= least && timeoutMs <= most) return `${timeoutMs}`;
+  const expected = `expected an election timeout of ${title} from ${least}ms to ${most / 1000}s`;
+  if (timeoutMs === 0) throw usage('--failover', `${expected}, got off: its members always elect a leader`);
+  throw usage('--failover', `${expected}, got ${Number.isNaN(timeoutMs) ? jsonStart(text) : `${timeoutMs}ms`}`);
+}
+
+/** Lists the settings that a database takes, and says how its others are changed. */
+export function explainRefusedSetting({ title, databaseSettings, settingStatement }: StoreTraits, name: string): string {
+  const allowed = databaseSettings.length === 0 ? 'no setting' : list(databaseSettings, 'or');
+  const refusal = `expected ${allowed} with ${title}, got ${jsonStart(name)}`;
   if (settingStatement === null) return refusal;
   const remedy = `connect to each node with the URLs of ${suggest('env --admin')}, and run \`${settingStatement}\``;
-  return `${refusal}. To change a setting of ${title}, ${remedy}; see docs/engines.md#change-a-setting-of-the-database`;
+  return `${refusal}. To change a setting of ${title} by hand, ${remedy}; see docs/engines.md#change-a-setting-of-the-database`;
 }
 
 /**
@@ -155,7 +180,7 @@ export function describeDifferences(existing: ClusterSpec, existingPort: number 
   };
   const compared = [
     ...options.filter((name) => !isReset(name)).map((name) => [name, current[name], wanted[name]]),
-    ...SETTINGS.map((name) => [name, comparableSetting(existing, name), comparableSetting(wanted, name)]),
+    ...ALL_SETTINGS.map((name) => [name, comparableSetting(existing, name), comparableSetting(wanted, name)]),
   ];
   return compared
     .filter(([, actual, requested]) => actual !== requested)
@@ -163,8 +188,9 @@ export function describeDifferences(existing: ClusterSpec, existingPort: number 
 }
 
 /** Returns the same text for a setting that is absent and for one that is given with its default. */
-function comparableSetting({ settings }: ClusterSpec, name: string): string {
+function comparableSetting({ settings, store }: ClusterSpec, name: string): string {
   const text = settings[name];
+  if (traitsOf(store).hasGateway) return text === undefined || text === DATABASE_DEFAULTS[name] ? 'its default' : text;
   const defaultValue = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS].default : null;
   return text === undefined || (defaultValue !== null && Number(text) === defaultValue) ? 'its default' : text;
 }
@@ -211,9 +237,9 @@ export function specDelays({ name, delay }: Pick<ClusterSpec, 'name' | 'delay'>)
   return parsed.value;
 }
 
-/** Returns the election timeout of the nodes; 0 without automatic failover. */
-export function specFailoverMs({ settings }: Pick<ClusterSpec, 'settings'>): number {
-  return Number(settings['FAILOVER_MS'] ?? 0);
+/** Returns the election timeout of kvctl's own nodes; 0 without their automatic failover, and so for a database. */
+export function specFailoverMs({ settings, store }: Pick<ClusterSpec, 'settings' | 'store'>): number {
+  return traitsOf(store).hasGateway ? 0 : Number(settings['FAILOVER_MS'] ?? 0);
 }
 
 function requireDelayPerFollower(delays: DelayPlan, followers: number): DelayPlan {

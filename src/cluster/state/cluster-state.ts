@@ -85,7 +85,7 @@ export const clusterState = z.object({
     seed: z.int(),
     /** Where the nodes run: as processes of this machine, or as containers of Docker Compose. */
     target: z.enum(TARGETS),
-    /** Settings of the nodes that have no option of their own, by environment variable (docs/http.md, "Settings of a node"). */
+    /** Settings of the nodes, by environment variable (docs/http.md, "Settings of a node"), or by their names in a database. */
     settings: z.record(z.string(), z.string()),
   }),
   /** The delay and the seed of `kvctl up`, if `kvctl network` has changed them since: repeating that `up` asks for the same cluster. */

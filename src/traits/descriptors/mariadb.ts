@@ -25,6 +25,7 @@ export const mariadb: DatabaseDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there MaxScale does that, which kvctl does not start',
+    databaseSettings: ['rpl_semi_sync_master_timeout'],
     settingStatement: 'SET GLOBAL name = value',
     storesPorts: false,
     copiesOldLeader: false,

@@ -27,6 +27,7 @@ export const mysql: MeasuredDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Orchestrator does that, which kvctl does not start',
+    databaseSettings: [],
     settingStatement: 'SET GLOBAL name = value',
     storesPorts: false,
     copiesOldLeader: true,

@@ -23,6 +23,7 @@ export const postgres: DatabaseDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Patroni does that, which kvctl does not start',
+    databaseSettings: ['synchronous_commit', 'recovery_min_apply_delay'],
     settingStatement: 'ALTER SYSTEM SET name = value',
     storesPorts: false,
     copiesOldLeader: true,

@@ -23,6 +23,7 @@ export const redis: DatabaseDescriptor = {
     keepsTombstones: true,
     successor: 'any',
     failoverBy: 'there Sentinel does that, which kvctl does not start',
+    databaseSettings: [],
     settingStatement: 'CONFIG SET name value',
     storesPorts: false,
     copiesOldLeader: false,

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { compareConditions } from '../../../src/bench/analysis/compare/conditions.ts';
 import {
+  bySettingParameter,
   CONDITION_NAMES,
   CONDITIONS,
   type ConditionName,
@@ -41,6 +42,7 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   program: ['kvctl', 'my-lab'],
   target: ['local', 'compose'],
   settings: [null, 'WINDOW=1'],
+  ...bySettingParameter(() => ['1', '2'] as const),
   seed: ['1', '2'],
 };
 const WITHOUT_CAPTION: readonly ConditionName[] = ['actions', 'after', 'target', 'seed'];

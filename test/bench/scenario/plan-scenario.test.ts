@@ -57,7 +57,7 @@ function stepText(each: Step): string {
     return [...parts, ...(said.length === 0 ? [] : [jsonOf(Object.fromEntries(said))])].join('\n  ');
   }
   const { load, modelMs, quorum, set, during, isSplit = false } = each;
-  parts.push(`quorum ${quorum} waits ${modelMs?.toFixed(1)} ms`);
+  parts.push(modelMs === null ? `quorum ${quorum} has no model` : `quorum ${quorum} waits ${modelMs.toFixed(1)} ms`);
   if (JSON.stringify(load) !== JSON.stringify(LAB_LOAD)) parts.push(describeLoad(load));
   for (const action of each.restores ?? []) parts.push(`restores ${describeAction(action)}`);
   if (each.skipsWait) parts.push('does not wait for the followers');

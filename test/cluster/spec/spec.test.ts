@@ -141,8 +141,8 @@ test('a wrong option is refused by its name', () => {
   expect(refusalOf(() => parseSpec({ store: 'redis', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
     `"usage: --failover: expected none with Redis: there Sentinel does that, which kvctl does not start {"option":"--failover"}"`,
   );
-  expect(refusalOf(() => parseSpec({ store: 'etcd', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
-    `"usage: --failover: expected none with etcd: its members choose a leader by themselves anyway {"option":"--failover"}"`,
+  expect(refusalOf(() => parseSpec({ store: 'etcd', followers: 2, settings: { FAILOVER_MS: '0' } }))).toMatchInlineSnapshot(
+    `"usage: --failover: expected an election timeout of etcd from 500ms to 4s, got off: its members always elect a leader {"option":"--failover"}"`,
   );
   expect(refusalOf(() => parseSpec({ store: 'mariadb', followers: 2, settings: { FAILOVER_MS: '1000' } }))).toMatchInlineSnapshot(
     `"usage: --failover: expected none with MariaDB: there MaxScale does that, which kvctl does not start {"option":"--failover"}"`,

@@ -4,9 +4,11 @@
  *
  * `still_ms` is the time for which kvctl was suspended.
  */
+
 import { z } from 'zod';
 import type { Judgement } from '../../../history/judgement.ts';
 import { latencySchema, topologySchema } from '../../../traits/advice/topology.ts';
+import type { Conditions } from '../conditions.ts';
 
 const number = z.number();
 const count = z.int().min(0);
@@ -23,6 +25,8 @@ export const staleReadsSchema = z.object({
   read_quorum: count.optional(),
   followers: count,
   delay: z.string(),
+  /** The store and its settings, by the names of conditions.ts. Absent if they were not recorded. */
+  conditions: (z.record(z.string(), z.string().nullish()) as z.ZodType<Conditions>).optional(),
   /** The followers that were read; absent if all were. */
   nodes: z.array(z.string()).optional(),
   /** The number of writes, and of those that failed. These and `reads_failed` are absent if they were not counted. */

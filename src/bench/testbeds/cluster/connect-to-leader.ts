@@ -10,6 +10,7 @@ import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { pollFor } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { waitsForReplay } from '../../../traits/database-settings.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
@@ -46,7 +47,7 @@ export function readSettingsWhenConnected(context: StepContext): Promise<RowSett
 export async function connectToLeader(
   context: StepContext,
   step: MeasureStep,
-  { quorum, up }: RowSettings,
+  { quorum, up, facts }: RowSettings,
   watching: AbortSignal,
 ): Promise<LeaderConnection> {
   const { cluster, control, recorder } = context;
@@ -64,7 +65,8 @@ export async function connectToLeader(
   const lockHolders = traitsOf(cluster.store).locksRows && !isOpenLoop(step.load) ? step.load.concurrency - 1 : 0;
   // A connection to a database may sign in before the load. It skips that without the quorum, because the sign-in would only time out.
   const lacksQuorum = up.size < quorum;
-  const initial = hasActions ? currentSettings(lacksQuorum) : { quorum, delays: [...up.values()], lockHolders, lacksQuorum };
+  const replayWaitMs = waitsForReplay(facts.engine?.settings) ? cluster.replayDelayMs : 0;
+  const initial = hasActions ? currentSettings(lacksQuorum) : { quorum, delays: [...up.values()], lockHolders, replayWaitMs, lacksQuorum };
   const target = new MovingTarget(await cluster.connector.toLeader(cluster.leader, initial), cluster.leader.id);
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leadersSoFar: () => [] };
   const leaders = [cluster.leader.id];

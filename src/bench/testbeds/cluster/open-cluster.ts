@@ -41,6 +41,8 @@ import type { SettingPlace } from '../../../lib/setting-advice.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../../store/client/kv-client.ts';
+import { replayDelayMs } from '../../../traits/database-settings.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { quorumTimeoutMs } from '../../analysis/quorums/quorum-timeout.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { clientTimeoutMs, connectorOf } from '../../workload/connect.ts';
@@ -60,6 +62,7 @@ export interface ExperimentCluster extends ControlledCluster {
   readonly failoverMs: number;
   /** How long the leader lets a write wait for its quorum. */
   readonly quorumTimeoutMs: number;
+  readonly replayDelayMs: number;
   readonly followers: readonly NodeAddress[];
   /** The state of a running cluster when the run began; absent for a temporary cluster. */
   readonly found?: Cluster;
@@ -95,6 +98,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     place: whereNodesRun(state),
     mayChangeLeader: failoverMsOf(state) > 0,
     failoverMs: failoverMsOf(state),
+    replayDelayMs: replayDelayMs(spec.settings),
     quorumTimeoutMs: timeoutMs,
     engines,
     entry,
@@ -132,6 +136,8 @@ export async function openRunningCluster(
   if (lease === null) return openRunningCluster(cluster, { engines, signal }, onWait);
   const access = accessTo(initial.cluster);
   const client = clientFor(access, timeoutMs);
+  // The status also has a delay of the replay that was set by hand.
+  const status = traitsOf(storeOf(cluster)).hasGateway ? await client.status(initial.leader.url).catch(() => null) : null;
   return withFollowers({
     name: cluster.name,
     access,
@@ -141,6 +147,7 @@ export async function openRunningCluster(
     mayChangeLeader: true,
     engines,
     failoverMs: failoverMsOf(cluster),
+    replayDelayMs: replayDelayMs(status?.engine?.settings),
     quorumTimeoutMs: timeoutMs,
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),

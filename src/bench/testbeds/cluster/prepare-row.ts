@@ -129,7 +129,7 @@ export async function letFollowersCatchUp(context: StepContext, settings: RowSet
   const { cluster, control, signal } = context;
   const unreached = [...settings.delays.keys()].filter((id) => !settings.up.has(id));
   const gone = new Set([...control.faults.unableToFollow, ...unreached]);
-  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal, gone });
+  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays, cluster.replayDelayMs), signal, gone });
 }
 
 async function openUnlessAborted(connections: RowConnections, signal: AbortSignal): Promise<void> {

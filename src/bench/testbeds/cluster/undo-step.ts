@@ -37,7 +37,7 @@ export async function runUndoStep(context: StepContext, wanted: ClusterCondition
   await run(LEADER_STAGES);
   // Only the wait matters here, and not the reading. The delays determine its timeout.
   const delaysByNode = new Map([...wanted.settings.links].map(([id, { delay }]) => [id, delay]));
-  await readWhenInSync(context, settleTimeoutMs(delaysByNode));
+  await readWhenInSync(context, settleTimeoutMs(delaysByNode, context.cluster.replayDelayMs));
   await run(FAULT_STAGES);
   return performed.join('; ') || 'nothing was left to undo';
 }

@@ -4,6 +4,7 @@ import { isResponding } from '../../../cluster/inspect/leader-rules.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { waitsForReplay } from '../../../traits/database-settings.ts';
 import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { WarmUpPlan } from '../../plan/warm-up.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
@@ -44,7 +45,8 @@ export async function warmUpCluster(context: StepContext, warmUp: WarmUpPlan): P
   context.progress({ phase: 'warmup', done: 0 });
   const { concurrency, valueBytes } = warmUp.load;
   const { leader, keyPrefix } = cluster;
-  const { delays, quorum } = await readRowSettings(cluster);
+  const { delays, quorum, facts } = await readRowSettings(cluster);
+  const hasDelayedCommits = waitsForReplay(facts.engine?.settings) && cluster.replayDelayMs > 0;
   const settingsBefore = control.settings.current;
   // A connection to a database uses `delays` only to predict the least latency of a write, which a warm-up does not need.
   const connect = await cluster.connector.toLeader(cluster.leader, { quorum, delays: [] });
@@ -66,9 +68,10 @@ export async function warmUpCluster(context: StepContext, warmUp: WarmUpPlan): P
   };
   try {
     // With quorum 0, the writes do not wait for the delays that stay in force.
-    if (keepsDelays) await send({ writes, connections: Math.max(concurrency, CONNECTIONS_WITH_DELAYS), requestQuorum: 0 });
+    if (keepsDelays || hasDelayedCommits)
+      await send({ writes, connections: Math.max(concurrency, CONNECTIONS_WITH_DELAYS), requestQuorum: 0 });
     else await sendRounds(context, { writes, quorum }, send);
-    await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal });
+    await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays, cluster.replayDelayMs), signal });
   } finally {
     if (!keepsDelays) {
       await control.settings.restoreLinks(settingsBefore, [leader.id]);

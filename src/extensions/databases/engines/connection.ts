@@ -55,10 +55,10 @@ const NO_RESULT = { version: null, acks: null, floorMs: null };
  * The quorum timeout is meant for the wait for the replicas. If their delays fit into it, a write also gets the time that it may wait for
  * the lock of its row, so that the slowest writes of a healthy cluster are measured.
  */
-function writeTimeoutMs(floorMs: Ms | null, { lockHolders = 0 }: ConnectionSettings): Ms {
+function writeTimeoutMs(floorMs: Ms | null, { lockHolders = 0, replayWaitMs = 0 }: ConnectionSettings): Ms {
   const quorumMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
   if (floorMs === null || floorMs >= quorumMs) return quorumMs;
-  return Math.min(quorumMs + Math.ceil(lockHolders * floorMs), REQUEST_TIMEOUT_MS - quorumMs);
+  return Math.min(quorumMs + Math.ceil(lockHolders * (floorMs + replayWaitMs)), REQUEST_TIMEOUT_MS - quorumMs);
 }
 
 class DatabaseConnection implements LoadClient {

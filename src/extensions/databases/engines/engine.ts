@@ -10,6 +10,7 @@ import type { Advice } from '../../../lib/next-step.ts';
 import { parseJson } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { formatVersion, type Version } from '../../../store/core/version.ts';
+import type { Settings } from '../../../traits/database-settings.ts';
 import type { SettingDrift } from '../../../traits/setting-drift.ts';
 import type { SnapshotReader } from './snapshot.ts';
 
@@ -30,6 +31,8 @@ export interface EngineOptions {
   readonly linkPorts: readonly number[];
   /** Password of the engine, where it has one: the cluster's token. */
   readonly password: string;
+  /** The settings that the user has given to the cluster. The servers have them, so they are no drifts. */
+  readonly settings?: Settings | undefined;
   /** Shares the sign-in with other engines. All of them must ask only the leader, because a member that lags may lack the token. */
   readonly session?: Session | undefined;
   /** Returns false if an unrelated program listens on the node's port. Neither the password nor a value is then sent there. */

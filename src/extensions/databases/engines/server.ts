@@ -5,7 +5,7 @@
 import type { Ms } from '../../../lib/units.ts';
 import type { ExecCommand } from './exec.ts';
 
-/** A node of the cluster, with the ports and the password of its server as variables. */
+/** A node of the cluster, with the ports, the password and the given settings of its server as variables. */
 export interface ServerNode {
   readonly id: string;
   /** The role with which it begins without data. */

@@ -10,6 +10,7 @@ import { tryWithin, within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { compareKeys, successorOfPrefix } from '../../../store/node/store/key-order.ts';
+import { electionTimeoutMs } from '../../../traits/database-settings.ts';
 import { adviceWhenFull, FULL } from '../../../traits/full.ts';
 import { whyQuorumRefused } from '../../../traits/traits.ts';
 import {
@@ -131,7 +132,10 @@ export class EtcdEngine implements Engine {
   }
 
   settings(): Readonly<Record<string, string>> {
-    return { 'initial-cluster': `${this.#options.ports.length} members: a write waits for a majority of them` };
+    return {
+      'initial-cluster': `${this.#options.ports.length} members: a write waits for a majority of them`,
+      'election-timeout': `${electionTimeoutMs(this.#options.settings ?? {})}`,
+    };
   }
 
   whyQuorumUnsupported(quorum: number): string | null {

@@ -1,5 +1,6 @@
 /** How the members of etcd are configured and started. */
 import { makePrivateDirectory } from '../../../io/private-files.ts';
+import { electionTimeoutMs } from '../../../traits/database-settings.ts';
 import { findProgram } from '../engines/programs.ts';
 import type { Server, ServerNode } from '../engines/server.ts';
 
@@ -45,8 +46,7 @@ export function etcdOptions(node: ServerNode, all: readonly ServerNode[], isFirs
     '--auto-compaction-mode=periodic',
     '--auto-compaction-retention=5m',
     '--quota-backend-bytes=8589934592',
-    // Longer than any delay of the labs, so that followers do not take a slow leader for a dead one.
-    '--election-timeout=2500',
+    `--election-timeout=${electionTimeoutMs(node.environment)}`,
     // The default since etcd 3.5. Without it, a follower that returns with a higher term makes a healthy leader step down.
     '--pre-vote=true',
   ];

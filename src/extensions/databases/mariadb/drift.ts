@@ -1,5 +1,6 @@
 /** Finds the settings of a MariaDB that kvctl has started, and an administrator has changed. */
 import { isDataSetting } from '../../../traits/data-settings.ts';
+import { type Settings, settingIn } from '../../../traits/database-settings.ts';
 import { externalReplicas } from '../../../traits/external-replicas.ts';
 import type { SettingDrift } from '../../../traits/setting-drift.ts';
 import type { SettingsReading } from '../engines/engine.ts';
@@ -11,21 +12,27 @@ const ENABLED = 'rpl_semi_sync_master_enabled';
 const WAITS_ALONE = 'rpl_semi_sync_master_wait_no_slave';
 /** Without it, a replica does not count for the quorum. It takes effect when the replica connects. */
 const ACKNOWLEDGES = 'rpl_semi_sync_slave_enabled';
-const OF_EVERY_NODE = { sync_binlog: '1', innodb_flush_log_at_trx_commit: '1', rpl_semi_sync_master_timeout: '10000', [WAITS_ALONE]: 'ON' };
+const TIMEOUT = 'rpl_semi_sync_master_timeout';
+const OF_EVERY_NODE = { sync_binlog: '1', innodb_flush_log_at_trx_commit: '1', [WAITS_ALONE]: 'ON' };
 
 export class SettingsReader {
   readonly #ports: readonly number[];
+  readonly #given: Settings | undefined;
   /** The nodes that were last read as asynchronous replicas. A primary reports only how many of its replicas are not. */
   readonly #asynchronous = new Set<number>();
 
-  /** @param ports those of the cluster's servers */
-  constructor(ports: readonly number[]) {
+  /**
+   * @param ports those of the cluster's servers
+   * @param given the settings that the user has given to the cluster
+   */
+  constructor(ports: readonly number[], given?: Settings) {
+    this.#given = given;
     this.#ports = ports;
   }
 
   /** @param quorum null for a replica */
   async read(node: number, server: Connection, quorum: number | null): Promise<SettingsReading> {
-    const drifts = await readVariables(server, quorum);
+    const drifts = await readVariables(server, quorum, this.#given);
     if (quorum === null) drifts.push(...(await readFilters(server)));
     const status = await server.show(`global status like 'Rpl_semi_sync_%s'`);
     if (quorum === null && status.get('rpl_semi_sync_slave_status') === 'OFF') this.#asynchronous.add(node);
@@ -58,8 +65,8 @@ export async function readFilters(replica: Connection): Promise<SettingDrift[]> 
   });
 }
 
-async function readVariables(server: Connection, quorum: number | null): Promise<SettingDrift[]> {
-  const wanted: Record<string, string> = { ...OF_EVERY_NODE };
+async function readVariables(server: Connection, quorum: number | null, given: Settings | undefined): Promise<SettingDrift[]> {
+  const wanted: Record<string, string> = { ...OF_EVERY_NODE, [TIMEOUT]: settingIn(given, TIMEOUT) };
   if (quorum !== null) wanted[ENABLED] = quorum === 0 ? 'OFF' : 'ON';
   // kvctl sets it only when it starts the replication.
   else if ((await applierStateOf(server)) !== null) wanted[ACKNOWLEDGES] = 'ON';

@@ -1,7 +1,7 @@
 /**
  * MariaDB (10.11 or newer) as an engine. With `rpl_semi_sync_master_enabled`, each commit waits until one replica has received it.
  *
- * After 10 s without an acknowledgement, the server reports success without a warning, and stops waiting until a replica has
+ * After its timeout, 10 s by default, the server reports success without a warning, and stops waiting until a replica has
  * caught up. So a write counts as acknowledged only if the server is semi-synchronous after the commit.
  */
 
@@ -141,7 +141,7 @@ export class MariadbEngine implements Engine {
 
   constructor(options: EngineOptions) {
     this.#options = options;
-    this.#settingsReader = new SettingsReader(options.ports);
+    this.#settingsReader = new SettingsReader(options.ports, options.settings);
     this.#gaps = new Gaps(options.dataRoot);
     this.#replaced = new ReplacedData(options, LOG_FILES);
     this.#refusals = options.ports.map(() => new Refusals());
@@ -242,7 +242,7 @@ export class MariadbEngine implements Engine {
       if (!isConfirmed) return { seq, acks: 0, isUnreplicated: true, failureReason: SEMI_SYNC_OFF_REASON };
       return { seq, existed: existed === 1, acks: quorum, failureReason: null };
     });
-    const timeoutReason = `MariaDB has not answered after ${timeoutMs} ms: a commit waits for a replica for up to 10 s, and readers see it meanwhile`;
+    const timeoutReason = `MariaDB has not answered after ${timeoutMs} ms: a commit waits for a replica until rpl_semi_sync_master_timeout, and readers see it meanwhile`;
     return (await within(timeoutMs, written)) ?? unknownOutcome(timeoutReason);
   }
 

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { makePrivateDirectory, removePath, replaceFile } from '../../../io/private-files.ts';
 import { KvctlError } from '../../../lib/errors.ts';
+import { databaseSettingsIn } from '../../../traits/database-settings.ts';
 import { mariadb } from '../../../traits/descriptors/mariadb.ts';
 import { applicationPassword } from '../engines/application.ts';
 import { findProgram } from '../engines/programs.ts';
@@ -92,6 +93,7 @@ function optionsOf({ id, environment }: ServerNode, dataDir: string): readonly s
     `--port=${environment['PORT']}`,
     `--server-id=${id.slice(1)}`,
     ...SETTINGS,
+    ...Object.entries(databaseSettingsIn(environment)).map(([name, value]) => `--${name}=${value}`),
   ];
 }
 

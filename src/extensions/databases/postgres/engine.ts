@@ -297,7 +297,7 @@ export class PostgresEngine implements Engine {
   async readSettings(node: number, quorum: number | null): Promise<SettingsReading> {
     const members = this.#options.ports.map((_, index) => `n${index + 1}`);
     const expected = quorum === null ? null : { quorum, members, names: this.#standbyNames(quorum, node) };
-    return { drifts: await this.#connections.withControl(node, ({ client }) => readDrifts(client, expected)) };
+    return { drifts: await this.#connections.withControl(node, ({ client }) => readDrifts(client, expected, this.#options.settings)) };
   }
 
   /** Returns when the settings hold for the next statement of every session. */

@@ -73,7 +73,14 @@ async function problemsOf(pictures: readonly Pick<Chart, 'name' | 'spec'>[]): Pr
   return problems;
 }
 
-test.each(SWEEP_PARAMETERS)('in sweeps of %s, no label overlaps another, is cut off, or is repeated', async (parameter) => {
+/** All settings are drawn alike, so one of kvctl's store and one of a database stand for them. */
+const PARAMETERS: readonly SweepParameter[] = [
+  ...SWEEP_PARAMETERS.filter((parameter) => !parameter.startsWith('settings.')),
+  'settings.QUORUM_TIMEOUT_MS',
+  'settings.recovery_min_apply_delay',
+];
+
+test.each(PARAMETERS)('in sweeps of %s, no label overlaps another, is cut off, or is repeated', async (parameter) => {
   const prng = new Prng(FIRST_SEED).fork(parameter);
   for (const size of [between(prng, 2, 8), between(prng, 9, 30)]) {
     const lab = sweepOf(parameter, size, prng);

@@ -49,6 +49,7 @@ export async function startGateway(
     ROLE_PORTS: `${rolePorts.leader},${rolePorts.replica}`,
     WRITE_QUORUM: `${spec.quorum}`,
     ...networkVariablesOf({ ...spec, loss, cut }),
+    GIVEN_SETTINGS: JSON.stringify(spec.settings),
     LINEAGE: `${spec.store} ${created_at}`,
     CLUSTER_TOKEN: token,
     MANAGED_CLUSTER: spec.name,

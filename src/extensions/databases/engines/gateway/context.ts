@@ -1,8 +1,10 @@
 /** What the parts of the gateway share. */
+
 import type { Time } from '../../../../io/wait.ts';
 import type { LossAndCuts } from '../../../../lib/network-variables.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import type { EngineName } from '../../../../store/api/store.ts';
+import type { Settings } from '../../../../traits/database-settings.ts';
 import type { Engine } from '../engine.ts';
 import type { Link } from './link.ts';
 import type { ServerProcesses } from './owners.ts';
@@ -31,6 +33,8 @@ export interface GatewayConfig {
   /** The losses and cuts at the start. By default, there are none. */
   readonly lossAndCuts?: LossAndCuts;
   readonly seed: number;
+  /** The settings that the user has given to the database. By default, there are none. */
+  readonly settings?: Settings;
 }
 
 /** All that the gateway uses of its machine. The simulation (test/extensions/databases/sim) has a model of each part. */

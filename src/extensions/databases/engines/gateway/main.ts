@@ -11,6 +11,7 @@ import { parseNetworkVariables } from '../../../../lib/network-variables.ts';
 import { setInvocation } from '../../../../lib/suggested-command.ts';
 import { NUMBER_SETTINGS } from '../../../../store/api/settings.ts';
 import type { EngineName } from '../../../../store/api/store.ts';
+import type { Settings } from '../../../../traits/database-settings.ts';
 import { DATABASES } from '../../databases.ts';
 import type { EngineOptions, Roles } from '../engine.ts';
 import { Gateway } from './gateway.ts';
@@ -68,7 +69,8 @@ async function main(): Promise<void> {
   const isManagedServer = (node: number) => ownsPort(node, ports[node] as number);
   const isTemporary = process.env['IS_TEMPORARY'] === 'true';
   const onCopy = (node: number, directory: string): void => log.warn({ directory }, `the data of ${members[node]?.id} were set aside`);
-  const options = { ports, linkPorts, password: token, isManagedServer, dataRoot: dirname(termFile), isTemporary, onCopy };
+  const settings = JSON.parse(process.env['GIVEN_SETTINGS'] ?? '{}') as Settings;
+  const options = { ports, linkPorts, password: token, settings, isManagedServer, dataRoot: dirname(termFile), isTemporary, onCopy };
   const name = requireEnv('ENGINE') as EngineName;
   const EngineClass = await DATABASES[name].engine();
   const engine = new EngineClass(options);
@@ -88,6 +90,7 @@ async function main(): Promise<void> {
     delay: requireEnv('DELAY'),
     lossAndCuts: lossAndCuts.value,
     seed: Number(requireEnv('SEED')),
+    settings,
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
   const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile), log, halt });

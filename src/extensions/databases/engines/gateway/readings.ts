@@ -6,7 +6,9 @@
  *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */
+import type { Ms } from '../../../../lib/units.ts';
 import { isDataSetting, READ_ONLY } from '../../../../traits/data-settings.ts';
+import { replayDelayMs, type Settings } from '../../../../traits/database-settings.ts';
 import type { SettingDrift } from '../../../../traits/setting-drift.ts';
 import type { SettingsReading } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
@@ -63,6 +65,12 @@ export class SettingsReadings {
     const reading = this.#byNode.get(node);
     const hasRestarted = node === roles.primary && reading?.incarnation !== phase.incarnation;
     return reading?.epoch === roles.epoch && !hasRestarted ? reading : { drifts: [] };
+  }
+
+  /** Returns the longest delay of the replay among the replicas, by the given settings or by a drift. */
+  replayDelayMs(given: Settings | undefined): Ms {
+    const drifts = [...this.#byNode.keys()].flatMap((node) => this.of(node).drifts);
+    return Math.max(replayDelayMs(given), ...drifts.map(({ name, value }) => replayDelayMs({ [name]: value })));
   }
 
   /** The drifts of the primary because of which a write may have fewer copies than it has waited for. */

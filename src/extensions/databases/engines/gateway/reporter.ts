@@ -10,6 +10,7 @@ import { currentCluster } from '../../../../lib/suggested-command.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../../store/api/api.ts';
 import { PROTOCOL } from '../../../../store/api/protocol.ts';
+import { databaseSettingsIn, replayDelayMs } from '../../../../traits/database-settings.ts';
 import { isExternalReplica } from '../../../../traits/external-replicas.ts';
 import { formatSeq, isRefused } from '../engine.ts';
 import type { GatewayContext } from './context.ts';
@@ -120,21 +121,25 @@ export class Reporter {
     return servers.whyNeverOpens(node) !== null;
   }
 
-  #settings(): Pick<NodeStatus, 'engine' | 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
-    const { leadership, readings, servers, engine } = this.#context;
+  #settings(): Pick<NodeStatus, 'engine' | 'changed_settings' | 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
+    const { leadership, readings, servers, engine, config } = this.#context;
     const { quorum, roles } = leadership;
     const ofPrimary = readings.of(roles.primary);
     const changed = Object.fromEntries(ofPrimary.drifts.map(({ name, value }) => [name, value]));
     const drifts = servers.all.flatMap((node) =>
       readings.of(node).drifts.map(({ missingCopies: _, ...drift }) => ({ node: servers.idOf(node), ...drift })),
     );
+    const given = databaseSettingsIn(config.settings ?? {});
+    const delayMs = readings.replayDelayMs(config.settings);
+    const replay = delayMs === replayDelayMs(given) ? {} : { recovery_min_apply_delay: `${delayMs}ms` };
     const effective = readings.effectiveQuorum(quorum);
     // A drift that is only an external replica does not count here, because the gateway then
     // counts the copies of each write itself.
     const hasWeakSetting = !readings.weakeningDrifts.every(isExternalReplica);
     const isUnreplicated = quorum > 0 && (hasWeakSetting || ofPrimary.hasStoppedWaiting === true);
     return {
-      engine: { version: this.#opening.version, settings: { ...engine.settings(quorum, roles.primary), ...changed } },
+      engine: { version: this.#opening.version, settings: { ...engine.settings(quorum, roles.primary), ...given, ...changed, ...replay } },
+      ...(Object.keys(config.settings ?? {}).length > 0 && { changed_settings: { ...config.settings } }),
       ...(drifts.length > 0 && { drifts }),
       ...(effective < quorum && { effective_quorum: effective }),
       ...(isUnreplicated && { is_unreplicated: true }),

@@ -5,7 +5,7 @@
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { DataCopy } from '../../../../../src/cluster/drivers/engines.ts';
 import { clusterPaths } from '../../../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../../../src/cluster/state/state-file.ts';
@@ -19,6 +19,7 @@ import { belongingsOf, docker, whyNoDocker } from '../../../../support/docker.ts
 import { requireOrSkip } from '../../../../support/require.ts';
 import { sendPast } from '../../other-client.ts';
 import { CLIENTS, catchUp } from '../databases/application-clients.ts';
+import { levelOfLoad } from '../databases/commit-level.ts';
 
 const STAND_IN = 'kvctl-test-engines';
 /** It has the users, directories and paths of the official images, as far as kvctl uses them. */
@@ -84,6 +85,32 @@ async function killDuringExport(): Promise<void> {
   const env = { PATH: `${home.path}:${process.env['PATH']}` };
   expect(await home.kvctl(['restart', '-n', 'postgres', 'n1', '--purge'], { env })).toMatchObject({ signal: 'SIGKILL' });
 }
+
+test('postgres in containers has its settings on every node, also in the writes of a load', { timeout: 400_000 }, async () => {
+  const run = (verb: string, ...args: string[]) => succeed(home, verb, '-n', 'settings', ...args);
+  onTestFinished(async () => void (await run('down', '--purge')));
+  const cluster = ['--engine', 'postgres', '--target', 'compose', '--followers', '1', '--delay', '0', '--port', `${await freePorts(8)}`];
+  await run(
+    'up',
+    ...cluster,
+    '--wait-timeout',
+    '100s',
+    '--set',
+    'synchronous_commit=remote_write',
+    '--set',
+    'recovery_min_apply_delay=200ms',
+  );
+  const expectSettings = async (): Promise<void> => {
+    const { nodes, token } = loadState('settings', home.path);
+    const delays = nodes.map(({ port }) => sendPast('postgres', port + nodes.length, token, 'show recovery_min_apply_delay'));
+    expect([await levelOfLoad('settings', home.path), ...(await Promise.all(delays))]).toEqual(['remote_write', '200ms', '200ms']);
+    expect(JSON.parse(await run('status', '-o', 'json'))).not.toHaveProperty('drifts');
+  };
+  await expectSettings();
+  await run('promote', 'n2');
+  await run('restart', 'n1', '--wait-timeout', '100s');
+  await expectSettings();
+});
 
 /** These tests show only what containers can break; engines.test.ts tests the verbs with databases that run as processes. */
 test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 }, async (engine) => {
