@@ -66,9 +66,9 @@ export function count(n: number, singular: string, plural = `${singular}s`): str
   return `${n} ${n === 1 ? singular : plural}`;
 }
 
-/** Makes the first letter a capital. */
+/** Makes the first letter a capital, unless the text begins with an identifier such as `synchronous_commit`. */
 export function capitalised(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return /^[a-z]+_/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** What Markdown would not show as it is. An underscore within a word stays. */

@@ -5,6 +5,7 @@
  */
 
 import { list } from '../../lib/text.ts';
+import { BUILTIN_STORES } from '../../store/api/store.ts';
 import {
   CONDITIONS,
   type Conditioned,
@@ -77,11 +78,13 @@ export function titleWithConditions(subject: string, conditions: Conditions, swe
   return titled(subject, describeWithAmount(conditions, sweeps));
 }
 
-const IN_TITLES: readonly ConditionName[] = ['followers', 'down', 'faults', 'delay', 'loss'];
+const IN_TITLES: readonly ConditionName[] = ['followers', 'down', 'faults', 'delay', 'loss', 'settings'];
 
-/** Returns a title like `What a write quorum costs: 5 followers, n6 down, delay 0-1000 ms`. */
+/** Returns a title like `What a write quorum costs: 5 followers, n6 down, delay 0-1000 ms`. It names the store if that is a database. */
 export function titleWithCluster(subject: string, conditions: Conditions): string {
-  return titled(subject, describeConditions(pickConditions(conditions, (name) => IN_TITLES.includes(name))));
+  const isOwnStore = BUILTIN_STORES.some((store) => conditions.store?.startsWith(store));
+  const names: readonly ConditionName[] = isOwnStore ? IN_TITLES : [...IN_TITLES, 'store', 'failover'];
+  return titled(subject, describeConditions(pickConditions(conditions, (name) => names.includes(name))));
 }
 
 /** Returns the conditions of the cluster that all rows share. */

@@ -2,7 +2,7 @@
  * The headline of a run with loads. It states facts in a fixed order: the failure, the lost writes, the claim of the file, and then the
  * first metric that the file names. If it names none, these follow instead: the outages, the latency of each steady sweep of the quorum,
  * and the failed and stale requests. A step in which several parameters vary gets only the range of the first metric, unless the claim is
- * shown.
+ * shown. The followers from which a new leader has taken writes come last.
  *
  * Invariant: the headline names any lost writes. It also names any outage and any failed requests, unless it has the claim.
  */
@@ -20,7 +20,8 @@ import { explainConclusion } from '../explain/latency.ts';
 import { explainSlowFollower } from '../explain/recommendation.ts';
 import { explainSteps } from '../explain/run.ts';
 import { hasWrites } from '../loads/exposure.ts';
-import { distinctSweeps, inStep, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
+import { describeGathering, gatheringsOf } from '../loads/gathering.ts';
+import { distinctSweeps, gatheringLines, inStep, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
 import { wholeMeasurement } from '../loads/load-measurements.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
 import { crossedSteps, withoutCrossedSteps } from '../loads/matrix.ts';
@@ -60,8 +61,14 @@ export function loadsHeadline(run: Run): Headline {
           ...(claim.length > 0 ? [] : explainOtherFailures(first, run, loads)),
         ];
   const facts = [...failures, ...losses, ...claim, ...ranges, ...results];
-  const headline = headlineFrom(facts.length > 0 ? facts : explainUneventfulRun(run));
+  const headline = headlineFrom([...(facts.length > 0 ? facts : explainUneventfulRun(run)), ...explainGatherings(run)]);
   return failures.length === 0 ? headline : { ...headline, isBad: run.verdict !== 'interrupted' };
+}
+
+/** A scenario without loads can lose the writes of its `put` steps. */
+function explainGatherings(run: Run): string[] {
+  const lines = run.loads.length > 0 ? gatheringLines(labelledLoads(run)) : [...new Set(gatheringsOf(run).map(describeGathering))];
+  return lines.map((line) => `${line}.`);
 }
 
 /** Returns a sentence for each step in which several parameters vary. */

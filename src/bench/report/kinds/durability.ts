@@ -19,7 +19,10 @@ function durabilityBody(result: RunResult, durability: DurabilityResult): Report
   const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
   const storage = durability.cluster.fsync === false ? [describeStore(durability.cluster)] : [];
   return {
-    title: titleWithCluster('Lost writes by quorum', networkConditions(durability.cluster)),
+    title: titleWithCluster('Lost writes by quorum', {
+      ...networkConditions(durability.cluster),
+      store: describeStore(durability.cluster),
+    }),
     headlineAt: 'top',
     summary: durability.results.length === 0 ? textBlocks('No trial was made.') : [...chart, table],
     verdict: verdictLine(result),

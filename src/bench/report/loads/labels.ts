@@ -19,6 +19,7 @@ import { beginningOf } from '../../analysis/timeline.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
 import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition } from '../tables/table.ts';
+import { describeGathering, gatheringsOf } from './gathering.ts';
 
 export interface LabelledLoad extends Load {
   /** Its first row, with its place in the sweep. */
@@ -29,18 +30,26 @@ export interface LabelledLoad extends Load {
   readonly swept: Conditions;
   /** The conditions with which it began. */
   readonly conditions: Conditions;
+  /** What `describeGathering` says of the promotions from its beginning until the next load. */
+  readonly gatherings: readonly string[];
   /** True if a fault began, or the leader changed, while it ran. */
   readonly hasFault: boolean;
 }
 
-export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
+/** A line names at most this many loads. */
+const MAX_PLACES = 3;
+
+export function labelledLoads({ loads, sweeps, marks, steps }: Run): LabelledLoad[] {
+  const promotions = gatheringsOf({ marks, steps });
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
-  return loads.map((load) => {
+  return loads.map((load, index) => {
     const { sweep } = load;
     const row = firstRowOf(load);
     const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
     const hasFault = marks.some((mark) => isFault(mark) && row.began_ms <= beginningOf(mark) && beginningOf(mark) <= load.lastRow.ended_ms);
-    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault };
+    const nextMs = loads[index + 1]?.rows[0].began_ms ?? Number.POSITIVE_INFINITY;
+    const gatherings = promotions.filter(({ at_ms: atMs }) => row.began_ms <= atMs && atMs < nextMs).map(describeGathering);
+    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault, gatherings };
   });
 }
 
@@ -71,6 +80,15 @@ export function loadLabel({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>)
 /** Returns a line for the load that Ctrl-C has ended, because its row may have only a few of the planned requests. */
 export function interruptionLines(loads: readonly LabelledLoad[]): string[] {
   return loads.filter(({ isInterrupted }) => isInterrupted).map((load) => `The load${whereClause(load)} was interrupted`);
+}
+
+/** Returns lines like `The new leader n3 first took writes from n2 at quorum 1`. A line that holds for all loads names none. */
+export function gatheringLines(loads: readonly LabelledLoad[]): string[] {
+  return [...new Set(loads.flatMap(({ gatherings }) => gatherings))].map((text) => {
+    const places = loads.filter(({ gatherings }) => gatherings.includes(text)).map((load) => whereClause(load).trim());
+    if (places.length === loads.length) return text;
+    return places.length > MAX_PLACES ? `${text} in ${places.length} of ${loads.length} rows` : `${text} ${list(places)}`;
+  });
 }
 
 /** Returns the place of a load for a sentence, like ` at quorum 2 in "crash"`. It begins with a space, unless it is empty. */

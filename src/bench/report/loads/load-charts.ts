@@ -15,7 +15,17 @@ import { latencyPanel } from '../charts/sweep-charts.ts';
 import type { RunInput } from '../input.ts';
 import { hasCurve } from '../sweep.ts';
 import { exposureOf, hasWrites } from './exposure.ts';
-import { chartNote, distinctSweeps, inStep, interruptionLines, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
+import {
+  chartNote,
+  distinctSweeps,
+  gatheringLines,
+  inStep,
+  interruptionLines,
+  isSteady,
+  type LabelledLoad,
+  labelledLoads,
+  loadLabel,
+} from './labels.ts';
 import { wholeMeasurement } from './load-measurements.ts';
 import { comparableLosses } from './losses.ts';
 import { crossedSteps } from './matrix.ts';
@@ -80,7 +90,13 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
     return { label, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
   });
   const conditions = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
-  return { parameter, loads, lines, place: inStep(loads), subtitle: [conditions, ...actionLines(loads), ...interruptionLines(loads)] };
+  return {
+    parameter,
+    loads,
+    lines,
+    place: inStep(loads),
+    subtitle: [conditions, ...actionLines(loads), ...gatheringLines(loads), ...interruptionLines(loads)],
+  };
 }
 
 function compareLoads(loads: LabelledLoads): Comparison {
@@ -89,7 +105,7 @@ function compareLoads(loads: LabelledLoads): Comparison {
     parameter: 'load',
     loads,
     lines: [{ label: '', rows }],
-    subtitle: [chartNote(loads), ...actionLines(loads), ...interruptionLines(loads)],
+    subtitle: [chartNote(loads), ...actionLines(loads), ...gatheringLines(loads), ...interruptionLines(loads)],
   };
 }
 

@@ -50,7 +50,7 @@ function staleRows({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
     const beganMs = steps.find(({ step }) => step === measured.name)?.began_ms ?? 0;
     const quorums = { read_quorum: `${readQuorumOf(measured)}`, quorum: `${measured.quorum}` };
     const swept = hasReadQuorums ? quorums : { quorum: quorums.quorum };
-    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(measured), ...quorums };
+    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(measured), ...measured.conditions, ...quorums };
     return { measured, step: hasSeveralSteps ? measured.step : '', swept, conditions };
   });
 }

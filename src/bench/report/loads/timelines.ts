@@ -16,7 +16,7 @@ import type { RawRequest, RunInput } from '../input.ts';
 import { marksInOrder } from '../marks-in-order.ts';
 import { markSigns, valueText, withMarks } from '../metric-text.ts';
 import { nameRows } from '../sweep.ts';
-import { type LabelledLoad, labelledLoads, loadLabel, startNote, whereClause } from './labels.ts';
+import { gatheringLines, type LabelledLoad, labelledLoads, loadLabel, startNote, whereClause } from './labels.ts';
 import { marksInLoad, wholeMeasurement } from './load-measurements.ts';
 
 /** A load has up to four strips. Browsers and viewers do not show a much higher picture. */
@@ -87,7 +87,12 @@ export function timelineChart(candidates: readonly LabelledLoad[], input: RunInp
   });
   return timeline('timeline', {
     title: periods.some(({ lag }) => lag.length > 0) ? withLag : 'Latency of requests in ms, by their start time',
-    subtitle: [startNote(loads), ...actionLines(loads, ['after']), ...(loads.length < candidates.length ? [omission] : [])],
+    subtitle: [
+      startNote(loads),
+      ...actionLines(loads, ['after']),
+      ...gatheringLines(loads),
+      ...(loads.length < candidates.length ? [omission] : []),
+    ],
     legend: [
       ...(marked.length === 0 ? [] : [`${metric.title}: ${marked.map(({ text }) => text).join(', ')}`]),
       ...legendOf([...marked, ...periods.flatMap(({ strips }) => strips.flatMap(({ signs }) => signs))]),

@@ -24,6 +24,7 @@ const LIMITS_OF_TREND = /^However, |waits? for n\d/;
 
 const OF_LOSSES = /acknowledged writes? w(?:as|ere) lost|^Lost\b/;
 const OF_UNKNOWN_LOSSES = /^The run does not show whether writes were lost/;
+const OF_GATHERING = /^The new leader (n\d+) first took writes from (n\d+(?:(?:,| and) n\d+)*)/;
 const OF_OUTAGES = /did not resume|outage/i;
 
 /** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
@@ -33,7 +34,7 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
   const sentences = conclusion.split(/(?<=\.) (?=[A-Z\d])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
   const about = (topic: RegExp): string[] => sentences.filter((sentence) => topic.test(sentence));
   const others = sentences.filter(
-    (sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES, OF_RANGES, OF_TOTALS].some((topic) => topic.test(sentence)),
+    (sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES, OF_RANGES, OF_TOTALS, OF_GATHERING].some((topic) => topic.test(sentence)),
   );
   const hasLoss = losses.some(({ value }) => value > 0);
   return [
@@ -43,8 +44,14 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
     ...checkOutages(about(OF_OUTAGES), outages, run),
     ...checkRanges(run, about(OF_RANGES)),
     ...checkTotals(run, about(OF_TOTALS)),
-    ...checkFacts(run, others, sentences.length),
+    ...checkGatherings(run, about(OF_GATHERING)),
+    ...checkFacts(run, others, sentences.length - about(OF_GATHERING).length),
   ];
+}
+
+function checkGatherings({ gatherings }: RawRun, sentences: readonly string[]): string[] {
+  const nodesIn = (sentence: string): string => `${OF_GATHERING.exec(sentence)?.[0].match(/n\d+/g)}`;
+  return sentences.filter((sentence) => !gatherings.includes(nodesIn(sentence))).map((sentence) => `no promotion fits "${sentence}"`);
 }
 
 function listedLoads(run: RawRun): RawLoad[] {

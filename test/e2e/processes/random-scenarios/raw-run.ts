@@ -62,11 +62,13 @@ export interface RawLoad extends WrittenLoad {
 
 export interface RawRun extends Omit<DrawnScenario, 'loads'> {
   readonly loads: readonly RawLoad[];
+  /** Each promoted node with the followers from which it took writes, like `n3,n2`. */
+  readonly gatherings: readonly string[];
   readonly staleReads: readonly { readonly row: string; readonly afterMs: number; readonly isStale: boolean | null }[];
 }
 
 interface Recorded {
-  readonly marks: readonly { kind: string; text: string; nodes: string[]; at_ms: number; began_ms?: number }[];
+  readonly marks: readonly { kind: string; text: string; nodes: string[]; at_ms: number; began_ms?: number; gathered_from?: string[] }[];
   readonly steps: readonly { step: string; ended_ms: number }[];
   readonly sweeps: readonly { results: readonly { row: string; began_ms: number }[] }[];
 }
@@ -101,7 +103,8 @@ export function readRawRun(folder: string, scenario: DrawnScenario): RawRun {
     const traced = new Map(trace.filter(isOwn).map((write) => [write.version, write]));
     return { ...load, beganMs, requests, writes, reads, events, traced, lag: linesOf<Lag>('lag.ndjson').filter(isOwn) };
   });
-  return { ...scenario, loads, staleReads: linesOf('stale-reads.ndjson') };
+  const gatherings = marks.flatMap(({ nodes, gathered_from: sources }) => (sources === undefined ? [] : `${[...nodes, ...sources]}`));
+  return { ...scenario, loads, gatherings, staleReads: linesOf('stale-reads.ndjson') };
 }
 
 export function isFault({ kind }: Event): boolean {
