@@ -3,7 +3,7 @@
  * directly, so that scripts can rely on both.
  */
 
-import { fitTable, headingLines, mainColumns, type Table as ReportTable, splitTable } from '../../bench/report/tables/table.ts';
+import { fitTable, headingLines, type Table as ReportTable, splitTable, withoutHiddenColumns } from '../../bench/report/tables/table.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
 import { jsonText } from '../../lib/deep-json.ts';
@@ -233,7 +233,7 @@ export class Output {
    * is split.
    */
   reportTable(table: ReportTable): string {
-    return this.isWide ? this.wholeReportTable(table) : this.#layOut(fitTable(mainColumns(table), this.width + GAP, GAP));
+    return this.isWide ? this.wholeReportTable(table) : this.#layOut(fitTable(withoutHiddenColumns(table), this.width + GAP, GAP));
   }
 
   /**

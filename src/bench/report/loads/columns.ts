@@ -174,7 +174,7 @@ export function plannedColumns(lines: readonly Line[], groups: readonly ColumnGr
 export function withoutThinColumns(columns: readonly LoadColumn[], lines: readonly Line[]): LoadColumn[] {
   const isThin = ({ metric, value, isThin: isThinIn }: LoadColumn): boolean =>
     metric?.percentile !== undefined && lines.every((line) => isThinIn?.(line) || !value(line));
-  return columns.map((column) => (isThin(column) ? { ...column, priority: 'wide' } : column));
+  return columns.map((column) => (isThin(column) ? { ...column, priority: 'hidden' } : column));
 }
 
 /** Returns the planned columns that become a matrix: the means of the requests that the step is about, and each failure that occurred. */

@@ -30,7 +30,15 @@ import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
 import { hasCurve, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { CAVEAT_MARK, type Matrices, mainColumns, type Table, type TitledTable, tableOf, withNotesAtEnd } from '../tables/table.ts';
+import {
+  CAVEAT_MARK,
+  type Matrices,
+  type Table,
+  type TitledTable,
+  tableOf,
+  withNotesAtEnd,
+  withoutHiddenColumns,
+} from '../tables/table.ts';
 import {
   type ColumnGroup,
   type Line,
@@ -140,7 +148,7 @@ function matricesOf(run: Run, lines: readonly Line[], layout: MatrixLayout): Mat
 
   const isNamed = ({ metric, heading }: LoadColumn): boolean => named.some((each) => each === metric && each.heading === heading);
   const namedLast = (columns: readonly LoadColumn[]): LoadColumn[] => columns.toSorted((a, b) => Number(isNamed(a)) - Number(isNamed(b)));
-  const list = listOfOthers([]).map((each) => ({ ...each, table: mainColumns(each.table) }));
+  const list = listOfOthers([]).map((each) => ({ ...each, table: withoutHiddenColumns(each.table) }));
   const matrices = steps.flatMap(({ rows, columns }) => matricesOfStep(run, rows, namedLast(columns)));
   const ordered = named.length === 0 ? [...matrices, ...list] : [...list, ...matrices];
   const allColumns = [...values, ...steps.flatMap(({ columns }) => columns)];

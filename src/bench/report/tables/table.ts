@@ -76,8 +76,11 @@ const BOUND_NOTES = {
 };
 const NO_VALUE = '-';
 
-/** A table that is too wide loses columns from the end of this list on. An `essential` one always stays, and a `wide` one needs --wide. */
-const PRIORITIES = ['essential', 'high', 'medium', 'low', 'lowest', 'wide'] as const;
+/**
+ * A table that is too wide loses columns from the end of this list on. An `essential` one always stays, a `wide` one is on no page, and a
+ * `hidden` one is only shown with --wide.
+ */
+const PRIORITIES = ['essential', 'high', 'medium', 'low', 'lowest', 'wide', 'hidden'] as const;
 type Priority = (typeof PRIORITIES)[number];
 
 /** A column of a table whose rows are of type `Row`. By default it has no unit, is aligned to the left, and is essential. */
@@ -153,11 +156,18 @@ function wrapLastCell(row: readonly string[], room: number): string[][] {
   return [[...cells, first], ...others.map((line) => [...blanks, line])];
 }
 
-/** Returns the table for a page, which has room for all columns except those with the priority `wide`. */
+/** Returns the table for a page, which has room for all columns except those with the priority `wide` or `hidden`. */
 export function mainColumns(table: Table): Table {
   return selectColumns(
     table,
-    table.columns.flatMap(({ priority }, i) => (priority === 'wide' ? [] : [i])),
+    table.columns.flatMap(({ priority }, i) => (priority === 'wide' || priority === 'hidden' ? [] : [i])),
+  );
+}
+
+export function withoutHiddenColumns(table: Table): Table {
+  return selectColumns(
+    table,
+    table.columns.flatMap(({ priority }, i) => (priority === 'hidden' ? [] : [i])),
   );
 }
 
