@@ -120,7 +120,6 @@ const INTERFACES = {
     'node/store/',
   ],
   traits: [
-    'address.ts',
     'advice/',
     'data-settings.ts',
     'descriptor.ts',
@@ -154,7 +153,6 @@ const INTERFACES = {
     'drivers/compose/user-project.ts',
     'drivers/compose/list-containers.ts',
     'drivers/compose/docker.ts',
-    'drivers/compose/remove-project.ts',
     'inspect/',
     'parity/check-parity.ts',
     'parity/first-reading.ts',
@@ -181,6 +179,7 @@ const INTERFACES = {
     'grading-error.ts',
     'lab.ts',
     'polling-intervals.ts',
+    'repeat-after-suspension.ts',
     'servers.ts',
     'source-files.ts',
     'api/',

@@ -1,8 +1,9 @@
 /**
  * `npm run check:core`: shows that the core of kvctl is complete without its extensions.
  *
- * It copies the project without src/extensions, test/extensions and the lines that name them. In the copy it checks the types, builds, and
- * runs the main commands on real nodes. With `--tests`, it then runs the tests of the core that need only Node. The working tree is not changed.
+ * It copies the project without src/extensions, test/extensions and the lines that name them. In the copy it checks the types, looks for
+ * files that only an extension reaches, builds, and runs the main commands on real nodes.
+ * With `--tests`, it then runs the tests of the core that need only Node. The working tree is not changed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -15,6 +16,8 @@ import { EXIT } from '../src/lib/errors.ts';
 const OF_EXTENSION = /^(?:src|test)\/extensions\//;
 /** The files that name an extension, each in one line: the list of the extensions, and that of the programs of a build. */
 const LISTS = ['src/commands.ts', 'bin/programs.mjs'];
+/** Only the pages import these files, but the tests of the store use them, too. */
+const SIMULATION = 'src/cluster/simulation/**';
 /** A busy machine makes a measurement inconclusive. */
 const MEASURED = [EXIT.ok, EXIT.inconclusive];
 
@@ -59,9 +62,22 @@ function run(copy: string, words: string, exitCodes: readonly number[] = [EXIT.o
     throw new Error(`without the extensions, \`node ${words}\` ended with ${error?.message ?? signal ?? status}`);
 }
 
+/** Without the extensions, a file that only they reach is unused. Tests and scripts do not count as users. */
+function requireNoFileOfExtensions(copy: string): void {
+  const { entry }: { entry: string[] } = JSON.parse(readFileSync(join(copy, 'knip.json'), 'utf8')).workspaces['.'];
+  const programs = entry.filter((pattern) => /^(?:bin|src)\//.test(pattern) && !OF_EXTENSION.test(pattern));
+  const project = ['src/**/*.ts', `!${SIMULATION}`];
+  // The plug-in for Vitest would add the tests as entries.
+  writeFileSync(join(copy, 'knip.json'), JSON.stringify({ entry: programs, project, vitest: false }));
+  execFileSync(process.execPath, ['tools/install.ts', 'check'], { cwd: packageRoot, stdio: 'inherit' });
+  symlinkSync(join(packageRoot, 'tools/check/node_modules'), join(copy, 'tools/check/node_modules'), 'junction');
+  run(copy, 'tools/check/node_modules/knip/bin/knip.js --include files --no-config-hints');
+}
+
 function checkCore(copy: string): void {
   copyCore(copy);
   run(copy, 'node_modules/typescript/bin/tsc -p tsconfig.json');
+  requireNoFileOfExtensions(copy);
   run(copy, 'scripts/build.mjs');
   const [firstTestPort] = process.env['KVCTL_TEST_PORTS']?.split('-') ?? [];
   try {

@@ -60,7 +60,3 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals)
     throw error;
   }
 }
-
-export function findChildren(parent: number): ProcessFound[] {
-  return host.findProcesses(host.childrenOf(parent));
-}

@@ -9,7 +9,6 @@ import { randomBytes } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { whenReleased } from './busy-files.ts';
-import { host } from './host/host.ts';
 
 export function tempFileFor(path: string): string {
   return join(dirname(path), `.kvctl-${randomBytes(8).toString('hex')}`);
@@ -20,13 +19,11 @@ export function replaceWhole(path: string, content: string | Uint8Array, mode = 
   replaceByRename(path, content, { mode, flush: false });
 }
 
-/** Like `replaceWhole`, and returns when the new file would survive a power failure. After an error either file may be there. */
-export function replaceDurably(path: string, content: string): void {
-  replaceByRename(path, content, { mode: 0o600, flush: true });
-  host.syncDirectoryNow(dirname(path));
-}
-
-function replaceByRename(path: string, content: string | Uint8Array, options: { readonly mode: number; readonly flush: boolean }): void {
+export function replaceByRename(
+  path: string,
+  content: string | Uint8Array,
+  options: { readonly mode: number; readonly flush: boolean },
+): void {
   const tempFile = tempFileFor(path);
   try {
     writeFileSync(tempFile, content, { flag: 'wx', ...options });

@@ -89,14 +89,6 @@ export function afterAwake(ms: Ms, run: () => void, { keepsAlive = true } = {}):
   return () => clearTimeout(timer);
 }
 
-/** Does the work again if the process was suspended during it. Returns or throws what the last attempt does. */
-export async function repeatAfterSuspension<T>(work: () => Promise<T>): Promise<T> {
-  const fromMs = performance.now();
-  const first = work();
-  await Promise.allSettled([first]);
-  return stillMsBetween(fromMs) > 0 ? work() : first;
-}
-
 /** Returns a function that ends the measurement, and returns the longest stall. A stall distorts a latency, whatever its cause. */
 export function measureStalls(): () => Ms {
   watchSuspensions();

@@ -74,8 +74,3 @@ export function within<T>(timeoutMs: Ms, work: Promise<T>, time = SYSTEM_TIME): 
     void work.then(resolve, reject).then(cancel);
   });
 }
-
-/** Like `within`, but also returns null if the work fails. */
-export function tryWithin<T>(timeoutMs: Ms, work: Promise<T>, time = SYSTEM_TIME): Promise<T | null> {
-  return within(timeoutMs, work, time).catch(() => null);
-}

@@ -5,7 +5,7 @@
  *
  * The text is parsed where it enters a process: in an option, the environment, a request or a file. Other code gets a `DelayPlan`.
  */
-import { type Distribution, formatDistribution, parseDistribution, quantileOf } from './distribution.ts';
+import { type Distribution, formatDistribution, parseDistribution } from './distribution.ts';
 import { fail, ok, type Result } from './result.ts';
 
 export interface DelayPlan {
@@ -66,11 +66,6 @@ export function delaysByNode(plan: DelayPlan, ids: readonly string[]): ReadonlyM
     if (delay !== null) delays.set(id, delay);
   }
   return delays;
-}
-
-/** Returns the constant delay of a database's follower, in ms. src/extensions/databases/engines/gateway/network.ts explains the ranks. */
-export function delayAtRank(delay: Distribution, rank: number, nodes: number): number {
-  return Math.round(quantileOf(delay, rank / nodes) * 1000) / 1000;
 }
 
 /** Joins the formatted delays of nodes: the most frequent one for all, then the exceptions. */

@@ -19,12 +19,7 @@ export function codeSpan(text: string): string {
   return `${fence} ${text.replace(/\r?\n/g, ' ')} ${fence}`;
 }
 
-export function codeBlock(text: string, language: string): string {
-  const fence = fenceFor(text, 3);
-  return `${fence}${language}\n${text.trimEnd()}\n${fence}`;
-}
-
 /** Returns more backticks than any run of them in the text has, so that no text can end the code. */
-function fenceFor(text: string, least: number): string {
+export function fenceFor(text: string, least: number): string {
   return '`'.repeat(Math.max(least, ...[...text.matchAll(/`+/g)].map(([run]) => run.length + 1)));
 }

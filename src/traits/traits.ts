@@ -61,11 +61,6 @@ export function descriptorOf(store: MeasuredStore): MeasuredDescriptor | null {
   return name === undefined ? null : MEASURED_DESCRIPTORS[name];
 }
 
-/** Returns the name of the rows whose commits have the present settings of the server. */
-export function levelNameOf(store: MeasuredStore = 'postgres'): string {
-  return descriptorOf(store)?.report.level ?? 'synchronous_commit';
-}
-
 /** Returns the highest quorum of a cluster, and the reason in brackets for messages. */
 export function quorumLimit(store: MeasuredStore, followers: number): { readonly most: number; readonly why: string } {
   const { title, mostQuorum } = traitsOf(store);

@@ -2,7 +2,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import type { RenderedRequest } from '../../src/store/api/labs/call.ts';
+import type { RenderedRequest } from '../../src/extensions/programs/labs/api/render-request.ts';
 
 export const KEYS: readonly string[] = Array.from({ length: 10 }, (_, index) => `key${index}`);
 export const MISSING_KEYS: readonly string[] = KEYS.map((key) => `no${key}`);

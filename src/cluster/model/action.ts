@@ -188,16 +188,6 @@ export function nodesOf(action: PageAction): string | null {
   return action.kind === 'network' && action.change.nodes !== 'followers' ? action.change.nodes : null;
 }
 
-/**
- * Returns the selector of `nodesOf`, if the action has one. For a change of the network of all followers, returns the nodes that its delay
- * names, such as n2 in `0-200,n2=5`.
- */
-export function namedNodes(action: PageAction): string[] {
-  const node = nodesOf(action);
-  if (node !== null) return [node];
-  return action.kind === 'network' ? [...(action.change.delay?.perNode.keys() ?? [])] : [];
-}
-
 /** Short, for titles and marks: `kill n6`, `quorum 5`, `delay 0-200 of n2`. */
 export function describeAction(action: Action): string {
   switch (action.kind) {

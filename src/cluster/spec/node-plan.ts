@@ -110,15 +110,6 @@ export function databasePortOf(port: number, nodes: number): number {
   return port + nodes;
 }
 
-/**
- * Returns the ports that lead to the leader and to a follower of a database. They are the first two peer ports, which only etcd
- * needs itself. Without followers, there is only one.
- */
-export function rolePortsOf({ nodes }: Pick<ClusterState, 'nodes'>): { readonly leader: number; readonly replica: number } {
-  const leader = (nodes[0]?.port ?? DEFAULT_BASE_PORT) + 3 * nodes.length;
-  return { leader, replica: nodes.length === 1 ? leader : leader + 1 };
-}
-
 /** Returns the plan without the token, for screens and logs: anyone who has the token can change the cluster. */
 export function maskToken(plan: ClusterPlan): ClusterPlan {
   const nodes = plan.nodes.map((node) => ({ ...node, environment: { ...node.environment, CLUSTER_TOKEN: '***' } }));

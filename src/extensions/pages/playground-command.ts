@@ -10,9 +10,10 @@ import type { Command } from 'commander';
 import { requireWritablePageFile, writePage } from '../../bench/run-folder/overwrite-guard.ts';
 import type { Context } from '../../cli/context.ts';
 import { openPage } from '../../cli/open-page.ts';
-import { examples, pagePort, path } from '../../cli/options/parsers.ts';
+import { examples, path } from '../../cli/options/parsers.ts';
 import { portTaken } from '../../cluster/drivers/ports.ts';
 import { readLesson, withLesson } from './lesson-files.ts';
+import { pagePort } from './page-port.ts';
 import { PLAYGROUND_FILE } from './playground-file.ts';
 
 interface PlaygroundOptions {

@@ -9,7 +9,6 @@ import { parseOrigin } from '../../../src/lib/origin.ts';
 import type { Result } from '../../../src/lib/result.ts';
 import { parseDuration } from '../../../src/lib/units.ts';
 import { parseZones } from '../../../src/lib/zones.ts';
-import { parseAddress } from '../../../src/traits/address.ts';
 import { expectValueOrMessage } from '../../support/any-text.ts';
 
 test.each<[string, (text: string) => Result<unknown>, readonly string[]]>([
@@ -19,7 +18,6 @@ test.each<[string, (text: string) => Result<unknown>, readonly string[]]>([
   ['--quorums', parseQuorums, ['1-3,5']],
   ['--engine', parseEngines, ['kvctl,postgres']],
   ['--leader', parseOrigin, ['http://127.0.0.1:8000']],
-  ['--database', parseAddress, ['postgres://bench@127.0.0.1:5432/test', 'redis://127.0.0.1']],
   ['bench --fail-on', parseRowLimit, ['p95{quorum=3}>200ms', 'failed>1%', 'abs(mean-model)>20']],
   ['bench --expect', (text) => parseRowLimit(text, '--expect'), ['p(99.9)<1.5s']],
   ['compare --fail-on', parseLimit, ['p(95){quorum=3}>10%']],

@@ -11,6 +11,7 @@ import { type NodePlan, planCluster } from '../../../src/cluster/spec/node-plan.
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { DATABASES } from '../../../src/extensions/databases/databases.ts';
+import { findChildren } from '../../../src/extensions/databases/engines/drivers/child-processes.ts';
 import { primaryOf, requireRefill, startRefilled, termFileOf } from '../../../src/extensions/databases/engines/drivers/reseed.ts';
 import { SERVER_LOCALE } from '../../../src/extensions/databases/engines/exec.ts';
 import { Gateway } from '../../../src/extensions/databases/engines/gateway/gateway.ts';
@@ -21,7 +22,7 @@ import { createServers } from '../../../src/extensions/databases/engines/gateway
 import { createLinks } from '../../../src/extensions/databases/engines/gateway/wiring.ts';
 import { findSegments } from '../../../src/extensions/databases/postgres/shared-memory.ts';
 import { openLog } from '../../../src/io/log.ts';
-import { findChildren, findProcess, signalProcess } from '../../../src/io/process.ts';
+import { findProcess, signalProcess } from '../../../src/io/process.ts';
 import { readText } from '../../../src/io/read-text.ts';
 import { SYSTEM_TIME } from '../../../src/io/wait.ts';
 import type { EngineName } from '../../../src/store/api/store.ts';

@@ -9,7 +9,7 @@ import type { ProcessIdentity } from '../../../src/io/host/types.ts';
 import { markerDirectory } from '../../../src/io/host/windows-processes.ts';
 import { removePath } from '../../../src/io/private-files.ts';
 import { findProcess, isThisMachine, sameProcess, signalProcess, thisMachine, thisProcess } from '../../../src/io/process.ts';
-import { replaceDurably } from '../../../src/io/replace-file.ts';
+import { replaceWhole } from '../../../src/io/replace-file.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { isWindows } from '../../support/windows.ts';
 
@@ -61,7 +61,7 @@ test('this process, its parent and its machine are recognised', () => {
 });
 
 test.each([
-  ['replaced', (file: string) => replaceDurably(file, 'new'), 'new'],
+  ['replaced', (file: string) => replaceWhole(file, 'new'), 'new'],
   ['removed', removePath, null],
 ])('a file with accents is %s although another program has it open for a moment', async (_, change, content) => {
   using home = new Home();

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { linux, parseProcStat } from '../../../src/io/host/linux.ts';
 import { macos, parseHardware, parsePsLine } from '../../../src/io/host/macos.ts';
 import { outputOf } from '../../../src/io/host/program-output.ts';
-import { findChildren, findProcess, signalProcess } from '../../../src/io/process.ts';
+import { findProcess, signalProcess } from '../../../src/io/process.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { needs } from '../../support/capabilities.ts';
 
@@ -62,7 +62,8 @@ test.for([
   expect(children()).toHaveLength(2);
   expect(children()).toContain(Number(line.toString()));
   expect(
-    findChildren(parent.pid as number)
+    host
+      .findProcesses(children())
       .map(({ pid }) => pid)
       .sort(),
   ).toEqual(children().sort());

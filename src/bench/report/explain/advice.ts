@@ -9,12 +9,13 @@
 import { count, list } from '../../../lib/text.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
 import { isConnected, leavesZone, membersOf } from '../../../traits/advice/evaluate.ts';
-import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../traits/advice/topology.ts';
+import type { Evaluation, Topology, TopologyReplica } from '../../../traits/advice/topology.ts';
 import { descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 
-const FAILOVER = 'Keeping these writes when the primary fails is the job of your failover procedure: see docs/choose-a-quorum.md#failover.';
+export const FAILOVER =
+  'Keeping these writes when the primary fails is the job of your failover procedure: see docs/choose-a-quorum.md#failover.';
 
 /**
  * Returns the recommendation for a database that is planned, or that kvctl has started.
@@ -45,39 +46,11 @@ export function explainObstacle({ obstacle, replicas }: Topology): readonly stri
   return reason === null ? null : [`No settings are compared, because ${reason}.`];
 }
 
-/** Describes the present setting of an existing database, and what is unusual about its replicas. */
-export function explainExisting({ present, topology, candidates }: Advice, store: MeasuredStore): readonly string[] {
-  // A database like Redis has no present setting: the client chooses the quorum of each write. `candidates` are the possible settings.
-  // `copies` includes the primary, so more than 1 means that a replica has the write.
-  const canWaitPerWrite = present === null && candidates.some(({ copies }) => copies > 1);
-  const sentences: string[] = [];
-  if (present !== null) sentences.push(...presentTexts(store, present, topology));
-  if (canWaitPerWrite) sentences.push(`If too many replicas are down, ${withoutQuorumClause(store, topology)}.`);
-  sentences.push(...(explainObstacle(topology) ?? []), ...managerTexts(topology), ...conditionTexts(topology));
-  // The sentence about a failover refers to writes that a replica has acknowledged, so it is left out if there can be none.
-  const areCommitsReplicated = present !== null && present.copies > 1 && !present.commits_hang;
-  if (canWaitPerWrite || areCommitsReplicated) sentences.push(FAILOVER);
-  return sentences;
-}
-
-function presentTexts(store: MeasuredStore, present: Evaluation, topology: Topology): readonly string[] {
-  const { setting, copies } = present;
-  if (present.commits_hang)
-    return [
-      `Commits hang now, because a write waits until ${awaitedClause(store, present, topology)}.`,
-      'Let these replicas catch up, or choose a setting that waits for fewer, which gives up copies.',
-    ];
-  const cost = present.ms === null ? '' : `takes ${ms(present.ms)}, and `;
-  if (copies === 1)
-    return [`Now a write ${cost}waits for no replica${setting.quorum === 0 ? '' : `, because synchronous_commit is ${setting.level}`}.`];
-  return [`Now a write ${cost}waits until ${awaitedClause(store, present, topology)}.`, ...consequenceTexts(store, present, topology)];
-}
-
 /** What a standby has done with a write when it acknowledges, by the level of `synchronous_commit`. */
 const STAGES: Readonly<Record<string, string>> = { remote_write: 'received', remote_apply: 'applied' };
 
 /** For example `1 of near (n2) and far (n3) has stored it`. */
-function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: Topology): string {
+export function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: Topology): string {
   // An ordered setting waits for the first connected replicas of its list, and not for the fastest.
   const { quorum, level = '', is_ordered: isOrdered } = setting;
   const awaited = membersOf(setting, topology);
@@ -94,7 +67,7 @@ function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: 
 }
 
 /** Returns sentences that say in which zones the copies of a write are, and what happens to writes while replicas are down. */
-function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology: Topology): readonly string[] {
+export function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology: Topology): readonly string[] {
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
   const awaited = membersOf(setting, topology);
   // An ordered setting passes over a replica only if it is disconnected. One that is down but still connected blocks commits, even if
@@ -126,39 +99,13 @@ function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology
  * Says what happens to a write if too few replicas are up. A database that `waits for a time` commits the write anyway after its timeout.
  * `min_replicas` is Redis' setting `min-replicas-to-write`.
  */
-function withoutQuorumClause(store: MeasuredStore, { primary }: Topology): string {
+export function withoutQuorumClause(store: MeasuredStore, { primary }: Topology): string {
   if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits succeed unprotected, at the latest after the timeout';
   const clause = descriptorOf(store)?.advice.withoutQuorum ?? 'writes fail';
   return primary.min_replicas === undefined ? clause : `the server refuses writes (min-replicas-to-write), or ${clause}`;
 }
 
-function managerTexts({ manager }: Topology): readonly string[] {
-  if (manager === undefined) return [];
-  const { name, sign, owns_setting: ownsSetting } = manager;
-  return [
-    `${name} seems to manage this server, which has ${sign}.`,
-    ...(ownsSetting ? [`Change the setting only as the manual of ${name} describes.`] : []),
-  ];
-}
-
-const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streaming'> | 'silent', string>> = {
-  silent: 'Connected, but not storing the writes of this run',
-  delayed: 'Applying writes with a delay',
-  'not applying': 'Not applying writes, or with a delay',
-  filtered: 'Applying only some writes',
-  'no standby': 'Not a standby, but a WAL archive or a logical subscriber',
-  'not connected': 'Not streaming from the primary',
-  cascading: 'Following another server',
-};
-
-function conditionTexts({ replicas }: Topology): readonly string[] {
-  return Object.entries(CONDITIONS).flatMap(([condition, text]) => {
-    const affected = replicas.filter((replica) => (replica.is_silent && isConnected(replica) ? 'silent' : replica.condition) === condition);
-    return affected.length === 0 ? [] : [`${text}: ${namesOf(affected)}.`];
-  });
-}
-
 /** Lists replicas like `near (n2) and far (n3)`. The id is added because two replicas can have the same name. */
-function namesOf(replicas: readonly TopologyReplica[]): string {
+export function namesOf(replicas: readonly TopologyReplica[]): string {
   return list(replicas.map(({ id, name }) => (name === id ? id : `${name} (${id})`)));
 }

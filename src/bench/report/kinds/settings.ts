@@ -8,16 +8,8 @@
 import type { MeasuredStore } from '../../../store/api/store.ts';
 import type { Advice } from '../../../traits/advice/topology.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
-import { type Block, type ReportSection, tableBlock, textBlocks } from '../document.ts';
-import {
-  candidatesTable,
-  hasSettingsTable,
-  linesNotes,
-  linesTable,
-  linesText,
-  settingChanges,
-  UNLESS_MANAGED,
-} from '../tables/advice-tables.ts';
+import { type Block, tableBlock } from '../document.ts';
+import { candidatesTable, hasSettingsTable, linesNotes, linesTable, linesText, UNLESS_MANAGED } from '../tables/advice-tables.ts';
 
 /** Returns the settings of a database that is planned, or that kvctl has started; none for kvctl's own store. */
 export function settingBlocks(answer: QuorumTradeoffs | undefined): Block[] {
@@ -38,18 +30,4 @@ export function settingBlocks(answer: QuorumTradeoffs | undefined): Block[] {
 export function candidateBlocks(advice: Advice, store: MeasuredStore): Block[] {
   const table = candidatesTable(advice, store);
   return table === null ? [] : [tableBlock(table, 'What each setting costs and protects')];
-}
-
-/** Returns how to get from the present setting of an existing database to each other one. */
-export function changeSection(advice: Advice, store: MeasuredStore): ReportSection {
-  const changes = settingChanges(advice, store).map(
-    ({ title, lines }): Block => ({
-      kind: 'configuration',
-      title,
-      text: `${title}\n${linesText(lines)}`,
-      table: linesTable(lines, 'statement'),
-    }),
-  );
-  const notes = changes.length === 0 ? [] : textBlocks(linesNotes(store, advice.topology).join(' ') || null);
-  return { title: `To change the setting, ${UNLESS_MANAGED}`, level: 'detail', blocks: [...changes, ...notes] };
 }

@@ -48,7 +48,7 @@ export interface CommandOptions {
 }
 
 /** Timeout of a read-only command of Docker or Compose, in ms. docker-compose 1.29 takes half a second even on an idle machine. */
-const QUERY_TIMEOUT_MS = 15_000;
+export const QUERY_TIMEOUT_MS = 15_000;
 /** These patterns match the messages of Docker 20 to 28 and of both versions of Compose. `dockerError` defines their precedence. */
 const PERMISSION_DENIED = /permission denied .*docker (?:daemon|api)|PermissionError|docker\w{0,30}: Access is denied/is;
 const DAEMON_UNREACHABLE =
@@ -150,14 +150,6 @@ async function searchCompose(): Promise<ComposeFound> {
   );
 }
 
-/** Returns true if Compose is podman-compose, which `podman compose` and `docker compose` may run, too. */
-export async function isPodmanCompose(): Promise<boolean> {
-  const { command, version } = await findCompose();
-  // podman-compose and the old docker-compose both have versions 1.x, so only their full output tells them apart.
-  if (!version.startsWith('1.')) return false;
-  return (await run([...command, 'version'], { timeoutMs: QUERY_TIMEOUT_MS })).includes('podman-compose');
-}
-
 /** Returns the version of the Docker engine. Throws `no_engine` if it does not respond. */
 export function dockerVersion(): Promise<string> {
   return docker(['version', '--format', '{{.Server.Version}}'], { timeoutMs: QUERY_TIMEOUT_MS });
@@ -196,7 +188,7 @@ export async function engineResources(): Promise<EngineResources> {
   return { memory: Number(memory), processors: Number(processors), canLimitProcessors: hasQuota === 'true' };
 }
 
-async function run(command: readonly string[], options: CommandOptions): Promise<string> {
+export async function run(command: readonly string[], options: CommandOptions): Promise<string> {
   const { exitCode, isMissing, isCanceled, timedOut, stdout, output } = await execute(command, options);
   if (exitCode === 0) return stdout;
   if (exitCode !== null && options.acceptsPartial?.(stdout)) return stdout;

@@ -38,9 +38,9 @@ const SOURCE_FILES = [
 ];
 /** The further files in an installed package, which has bundles instead of the sources. */
 const BUNDLE_FILES = ['node-main.js', 'sqlite-worker.js', 'LICENSES.txt'];
-const QUERY_TIMEOUT_MS = 15_000;
+export const QUERY_TIMEOUT_MS = 15_000;
 /** Time limit of a build, in ms, enough to download the base image and some 80 packages over a slow line. */
-const BUILD_MS = 15 * 60_000;
+export const BUILD_MS = 15 * 60_000;
 const NPM_MS = 10_000;
 
 /** Returns a name like `kvctl-node:0.1.0-1a2b3c4d5e6f`. `root` is a checkout or an installed package. */
@@ -80,18 +80,6 @@ async function createArchive(root: string): Promise<Uint8Array> {
     env,
   });
   return stdout;
-}
-
-/** Downloads an image from its registry if this machine does not have it. Returns its name. */
-export async function pullImage(name: string, { signal, onStep }: DriverOptions): Promise<string> {
-  if ((await docker(['images', '--quiet', name], { timeoutMs: QUERY_TIMEOUT_MS, signal })) !== '') return name;
-  onStep?.(`downloading the image ${name}`);
-  await docker(['pull', name], {
-    timeoutMs: BUILD_MS,
-    signal,
-    onLine: (line) => onStep?.(`downloading the image ${name}: ${line.trim()}`),
-  });
-  return name;
 }
 
 /**

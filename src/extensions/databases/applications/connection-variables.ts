@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { accessTo } from '../../../cluster/inspect/cluster-ref.ts';
-import { databasePortOf, HOST, rolePortsOf } from '../../../cluster/spec/node-plan.ts';
+import { databasePortOf, HOST } from '../../../cluster/spec/node-plan.ts';
 import type { ClusterState, NodeAddress, NodeState } from '../../../cluster/state/cluster-state.ts';
 import { stateHome } from '../../../cluster/state/paths.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -15,6 +15,7 @@ import { KvClient } from '../../../store/client/kv-client.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import { accessOf, nodeVariableName } from '../engines/access.ts';
 import { APPLICATION, applicationPassword, type ClientWrappers, type Endpoint } from '../engines/application.ts';
+import { rolePortsOf } from '../engines/role-ports.ts';
 
 export type ConnectionVariables = Readonly<Record<string, string>>;
 

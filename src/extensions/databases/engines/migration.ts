@@ -8,10 +8,10 @@ import { dirname, join } from 'node:path';
 import { attempt } from '../../../io/file-error.ts';
 import { makePrivateDirectory } from '../../../io/private-files.ts';
 import { readText } from '../../../io/read-text.ts';
-import { replaceDurably } from '../../../io/replace-file.ts';
 import { newerFormatError } from '../../../lib/stored-format.ts';
 import { parseJson } from '../../../lib/text.ts';
 import { markTerm, type Term } from './gateway/term.ts';
+import { replaceDurably } from './replace-durably.ts';
 
 /** A change of a file in the directory needs the next number, and a step in `migrateDirectory`. */
 const FORMAT = 2;

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type * as z from 'zod/mini';
 import { replaceFile } from '../../../io/private-files.ts';
 import { readText } from '../../../io/read-text.ts';
-import { replaceDurably } from '../../../io/replace-file.ts';
 import { parseJson } from '../../../lib/text.ts';
+import { replaceDurably } from './replace-durably.ts';
 
 export interface Stored<T> {
   /** What the file has. After a save has failed, that may be the old value or the new one. */

@@ -6,7 +6,7 @@
 
 import type { Socket } from 'node:net';
 import { buildConnector } from 'undici';
-import { tryWithin, within } from '../../../io/wait.ts';
+import { within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { compareKeys, successorOfPrefix } from '../../../store/node/store/key-order.ts';
@@ -34,6 +34,7 @@ import {
   unknownOutcome,
   type WriteOutcome,
 } from '../engines/engine.ts';
+import { tryWithin } from '../engines/try-within.ts';
 import { EtcdClient, EtcdError, encode, PROBE } from './client.ts';
 import { type KeyValue, PageReader } from './page-reader.ts';
 import { hasSpaceAlarm, isSpaceError, reclaimSpace } from './space.ts';

@@ -7,8 +7,8 @@
 import { randomBytes } from 'node:crypto';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
-import type { Address } from '../../../traits/address.ts';
 import { etcd } from '../../../traits/descriptors/etcd.ts';
+import type { Address } from '../address.ts';
 import { CONNECT_MS, WRITE_MS } from '../engines/client-timeouts.ts';
 import {
   ConnectFailure,

@@ -2,8 +2,9 @@
  * Makes a full etcd writable again. When the file of one member reaches its quota, an alarm blocks the writes of all members, even
  * after a restart. Deleting keys does not shrink a file: that takes a compaction, and then a defragmentation of each member.
  */
-import { retryUntilSuccess, tryWithin } from '../../../io/wait.ts';
+import { retryUntilSuccess } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { tryWithin } from '../engines/try-within.ts';
 import { type EtcdClient, PROBE } from './client.ts';
 
 /** How long to wait for a member that may still be starting. */

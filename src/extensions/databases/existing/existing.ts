@@ -13,8 +13,8 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { DatabaseName } from '../../../store/api/store.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
-import type { Address } from '../../../traits/address.ts';
 import type { Topology } from '../../../traits/advice/topology.ts';
+import type { Address } from '../address.ts';
 
 export interface ExistingReplica {
   readonly id: string;

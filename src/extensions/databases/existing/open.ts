@@ -1,6 +1,6 @@
 /** Connects to a database that kvctl did not start. Each entry loads the package of its database only when it is called. */
 import type { EngineName } from '../../../store/api/store.ts';
-import type { Address } from '../../../traits/address.ts';
+import type { Address } from '../address.ts';
 import type { ExternalDatabase } from './existing.ts';
 
 const OPENERS: Readonly<Record<EngineName, (address: Address) => Promise<ExternalDatabase>>> = {

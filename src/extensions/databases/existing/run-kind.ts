@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { RunFacts, RunResult } from '../../../bench/analysis/schemas/result-schema.ts';
 import type { RunKind } from '../../../bench/report/kinds/run-kind.ts';
 import { violationFirst } from '../../../bench/report/report.ts';
-import { levelNameOf } from '../../../traits/traits.ts';
+import { levelNameOf } from './level-name.ts';
 import { databaseReport } from './report/database-report.ts';
 import { estimatedQuorums } from './report/existing-database.ts';
 import { databaseSchema } from './schema.ts';

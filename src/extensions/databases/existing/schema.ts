@@ -35,7 +35,7 @@ export const databaseSchema = z.object({
   estimates,
   /** Medians of the quorums that were computed from the writes of quorum 0 and also measured. */
   compared: z.array(z.object({ quorum: count, forecast_ms: number, waited_ms: number })),
-  /** How much longer a write takes on average because writers share rows (stats/row-locks.ts); absent without row locks. */
+  /** How much longer a write takes on average because writers share rows (testbed/lock-wait.ts); absent without row locks. */
   row_locks: z.object({ writers: count, keys: count, waits: z.array(z.object({ quorum: count, wait_ms: number })) }).optional(),
   /** PostgreSQL as it is set, by its levels of `synchronous_commit`. */
   commit_levels: z.array(

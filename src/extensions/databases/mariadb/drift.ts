@@ -1,9 +1,9 @@
 /** Finds the settings of a MariaDB that kvctl has started, and an administrator has changed. */
 import { isDataSetting } from '../../../traits/data-settings.ts';
 import { type Settings, settingIn } from '../../../traits/database-settings.ts';
-import { externalReplicas } from '../../../traits/external-replicas.ts';
 import type { SettingDrift } from '../../../traits/setting-drift.ts';
 import type { SettingsReading } from '../engines/engine.ts';
+import { externalReplicas } from '../engines/external-replicas.ts';
 import type { Connection } from './connection.ts';
 import { applierStateOf } from './roles.ts';
 

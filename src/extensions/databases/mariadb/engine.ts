@@ -7,7 +7,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryWithin, within } from '../../../io/wait.ts';
+import { within } from '../../../io/wait.ts';
 import type { Advice } from '../../../lib/next-step.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -43,6 +43,7 @@ import {
 import { Connections } from '../engines/gateway/connections.ts';
 import { ReplacedData } from '../engines/replaced-data.ts';
 import { byReseeding } from '../engines/stuck-replica.ts';
+import { tryWithin } from '../engines/try-within.ts';
 import { Applier } from './applier.ts';
 import { Connection, hasErrno, isRejected, ServerError, TOO_MANY_CONNECTIONS } from './connection.ts';
 import { readFilters, SettingsReader } from './drift.ts';

@@ -18,8 +18,8 @@ import { Client, type ClientConfig, DatabaseError } from 'pg';
 import { decodeLeniently } from '../../../lib/decode.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { type Address, ONE_HOST } from '../../../traits/address.ts';
 import { postgres } from '../../../traits/descriptors/postgres.ts';
+import { type Address, ONE_HOST } from '../address.ts';
 import { CONNECT_MS } from '../engines/client-timeouts.ts';
 import { passwordIn } from './password-file.ts';
 

@@ -10,7 +10,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Client, DatabaseError } from 'pg';
-import { sleep, tryWithin, within } from '../../../io/wait.ts';
+import { sleep, within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Advice } from '../../../lib/next-step.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
@@ -45,6 +45,7 @@ import {
 import { Connections } from '../engines/gateway/connections.ts';
 import type { SnapshotReader } from '../engines/snapshot.ts';
 import { byReseeding } from '../engines/stuck-replica.ts';
+import { tryWithin } from '../engines/try-within.ts';
 import { managedClient } from './client.ts';
 import { readDrifts } from './drift.ts';
 import { FENCED } from './fence.ts';

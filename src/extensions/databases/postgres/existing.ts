@@ -9,8 +9,8 @@
 import type { Client } from 'pg';
 import { sleep, until, within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { Address } from '../../../traits/address.ts';
 import { LOCAL_LEVELS } from '../../../traits/advice/evaluate.ts';
+import type { Address } from '../address.ts';
 import { WRITE_MS } from '../engines/client-timeouts.ts';
 import { SingleFlight } from '../engines/single-flight.ts';
 import {

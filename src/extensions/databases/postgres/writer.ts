@@ -4,7 +4,7 @@ import { type Client, DatabaseError, escapeLiteral } from 'pg';
 import { afterAwake } from '../../../io/suspension.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
-import type { Address } from '../../../traits/address.ts';
+import type { Address } from '../address.ts';
 import { WRITE_MS } from '../engines/client-timeouts.ts';
 import { type ConnectFailure, timed } from '../existing/existing.ts';
 import { backendPidOf, connectPostgres, disconnect } from './client.ts';

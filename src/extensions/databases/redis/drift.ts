@@ -1,8 +1,8 @@
 /** Finds the settings of a Redis that kvctl has started, and an administrator has changed. */
 
 import { READ_ONLY } from '../../../traits/data-settings.ts';
-import { externalReplicas } from '../../../traits/external-replicas.ts';
 import type { SettingDrift } from '../../../traits/setting-drift.ts';
+import { externalReplicas } from '../engines/external-replicas.ts';
 import { type Client, infoOf } from './client.ts';
 
 export const DURABILITY: Readonly<Record<string, string>> = { appendonly: 'yes', appendfsync: 'everysec' };

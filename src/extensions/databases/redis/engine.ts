@@ -9,7 +9,7 @@
 import { join } from 'node:path';
 import { ErrorReply, type RedisClientOptions } from '@redis/client';
 import { readText } from '../../../io/read-text.ts';
-import { tryWithin, within } from '../../../io/wait.ts';
+import { within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Advice } from '../../../lib/next-step.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -45,6 +45,7 @@ import { Connections } from '../engines/gateway/connections.ts';
 import { ReconnectingClient } from '../engines/reconnecting-client.ts';
 import { ReplacedData } from '../engines/replaced-data.ts';
 import type { SnapshotContents, SnapshotReader } from '../engines/snapshot.ts';
+import { tryWithin } from '../engines/try-within.ts';
 import {
   type AppendOnlyFile,
   CHANGES_PER_MARK,

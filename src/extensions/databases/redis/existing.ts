@@ -8,8 +8,8 @@ import { ErrorReply } from '@redis/client';
 import { KvctlError } from '../../../lib/errors.ts';
 import { list } from '../../../lib/text.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
-import type { Address } from '../../../traits/address.ts';
 import { redis } from '../../../traits/descriptors/redis.ts';
+import type { Address } from '../address.ts';
 import { CONNECT_MS, WRITE_MS } from '../engines/client-timeouts.ts';
 import { ReconnectingClient } from '../engines/reconnecting-client.ts';
 import {

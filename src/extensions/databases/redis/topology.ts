@@ -1,7 +1,7 @@
 /** The topology of an existing Redis or Valkey, and the settings of its primary that decide what `WAIT` protects. */
 import { ErrorReply } from '@redis/client';
-import type { Address } from '../../../traits/address.ts';
 import type { Topology } from '../../../traits/advice/topology.ts';
+import type { Address } from '../address.ts';
 import { type ExistingReplica, managedObstacle } from '../existing/existing.ts';
 import { type Client, infoOf } from './client.ts';
 import type { Mode } from './role.ts';

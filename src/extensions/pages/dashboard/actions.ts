@@ -9,7 +9,7 @@ import { accessTo, areProcessesKnown, type Cluster, isOfProject, optionOf } from
 import { withDiagnosis } from '../../../cluster/inspect/diagnosed-error.ts';
 import { remarksOn } from '../../../cluster/inspect/remarks.ts';
 import { resolveNodes } from '../../../cluster/inspect/resolve-nodes.ts';
-import { namedNodes, nodesOf, type PageAction } from '../../../cluster/model/action.ts';
+import { nodesOf, type PageAction } from '../../../cluster/model/action.ts';
 import { nameOption } from '../../../cluster/spec/names.ts';
 import { linkChanges } from '../../../cluster/spec/runtime-settings.ts';
 import { sleep } from '../../../io/wait.ts';
@@ -21,6 +21,7 @@ import type { Ms } from '../../../lib/units.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { formatAction, parseAction } from '../model/action-text.ts';
 import type { ActionResponse } from '../model/dashboard-protocol.ts';
+import { namedNodes } from '../model/named-nodes.ts';
 import { type Load, MAX_RATE } from './load.ts';
 
 export interface ActionsOptions {

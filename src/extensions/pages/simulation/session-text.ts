@@ -8,11 +8,12 @@
  * The text may come from any link, so the parser checks every number and command, and returns a message for the first mistake.
  */
 
-import { namedNodes, type PageAction } from '../../../cluster/model/action.ts';
+import type { PageAction } from '../../../cluster/model/action.ts';
 import { formatDelays, parseDelays } from '../../../lib/delay-plan.ts';
 import { fail, ok, type Result } from '../../../lib/result.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { formatAction, parseAction } from '../model/action-text.ts';
+import { namedNodes } from '../model/named-nodes.ts';
 import type { SessionAction } from './session.ts';
 import type { Simulation } from './timed-cluster.ts';
 

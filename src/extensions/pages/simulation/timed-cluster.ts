@@ -9,7 +9,7 @@
  * (session.ts).
  */
 
-import { namedNodes, nodesOf, type PageAction } from '../../../cluster/model/action.ts';
+import { nodesOf, type PageAction } from '../../../cluster/model/action.ts';
 import { conditionOf, type NodeCandidacy, refinePlans, stateName } from '../../../cluster/model/diagnosis.ts';
 import { EventQueue } from '../../../cluster/simulation/event-queue.ts';
 import {
@@ -28,6 +28,7 @@ import type { LinkSetting } from '../../../store/core/network.ts';
 import type { KvRecord } from '../../../store/core/record.ts';
 import { formatVersion, isNewer, type Version, ZERO } from '../../../store/core/version.ts';
 import type { ShownRefusal } from '../model/dashboard-protocol.ts';
+import { namedNodes } from '../model/named-nodes.ts';
 import type { OwnWriteReport } from '../model/write-endings.ts';
 
 /** What a simulated cluster begins with. */

@@ -12,7 +12,6 @@
 import { resolve } from 'node:path';
 import { environmentOf } from '../../../io/installation.ts';
 import type { ProgressOutput, ProgressText } from '../../../io/progress.ts';
-import { repeatAfterSuspension } from '../../../io/suspension.ts';
 import { type Distribution, formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { fail, ok } from '../../../lib/result.ts';
@@ -22,6 +21,7 @@ import { describeMapping } from '../labs/api/recognise-api.ts';
 import { type CallOptions, describesFollowers, givenCalls, type KnownCalls, learnCalls, textsIn } from '../labs/api/resolve-mapping.ts';
 import { lackingIn } from '../labs/compose/services.ts';
 import { rewordForAuthor } from '../labs/grading-error.ts';
+import { repeatAfterSuspension } from '../labs/repeat-after-suspension.ts';
 import type { RunningServers } from '../labs/servers.ts';
 import { confirmSettings } from '../labs/submission/confirm-settings.ts';
 import { discoverApi } from '../labs/submission/discover-api.ts';

@@ -4,38 +4,11 @@
  * Invariant: a request that was rendered for a call matches the same call, with the same key, value and quorum.
  */
 import { KvctlError } from '../../../lib/errors.ts';
-import { decodeKey, encodeSegment } from '../key.ts';
+import { decodeKey } from '../key.ts';
 import { parseQuery } from '../query.ts';
 import { parseBody } from '../value.ts';
 import type { DialectCall, Placeholder, Template } from './dialect.ts';
-import { asText, type Bindings, renderTemplate, renderText } from './template.ts';
-
-/**
- * A request as it is written to the socket. Its path is not a URL object, because
- * that would remove the path segments `.` and `..`, which are valid keys.
- */
-export interface RenderedRequest {
-  readonly method: DialectCall['method'];
-  /** Path and query, percent-encoded. */
-  readonly target: string;
-  readonly body: string | null;
-  readonly headers?: Readonly<Record<string, string>>;
-}
-
-/** Returns the request for these values. Throws `bad_request` if the path or query would contain an unpaired surrogate. */
-export function renderRequest(call: DialectCall, values: Bindings): RenderedRequest {
-  const path = call.path
-    .split('/')
-    .map((segment) => encode(segment, values))
-    .join('/');
-  const query = Object.entries(call.query ?? {}).map(([name, template]) => `${encodeURIComponent(name)}=${encode(template, values)}`);
-  return {
-    method: call.method,
-    target: query.length === 0 ? path : `${path}?${query.join('&')}`,
-    body: call.body === undefined ? null : renderTemplate(call.body, values),
-    ...(call.headers === undefined ? {} : { headers: call.headers }),
-  };
-}
+import { asText, type Bindings } from './template.ts';
 
 /**
  * Returns the values of the path's placeholders, still percent-encoded, or null
@@ -100,9 +73,4 @@ function bind(templates: Readonly<Record<string, string>>, given: Readonly<Recor
 export function callText({ method, path, query = {} }: DialectCall): string {
   const parameters = Object.entries(query).map(([name, template]) => `${name}=${template}`);
   return `${method} ${path}${parameters.length === 0 ? '' : `?${parameters.join('&')}`}`;
-}
-
-/** Percent-encodes the values of the placeholders, but not the template's own text. */
-function encode(template: string, values: Bindings): string {
-  return renderText(template, values, encodeSegment);
 }

@@ -16,7 +16,6 @@ import {
 } from '../../../../src/cluster/drivers/compose/docker.ts';
 import { imageName } from '../../../../src/cluster/drivers/compose/image.ts';
 import { listContainers } from '../../../../src/cluster/drivers/compose/list-containers.ts';
-import { removeProject } from '../../../../src/cluster/drivers/compose/remove-project.ts';
 import { freeProject } from '../../../../src/cluster/lifecycle/prepare.ts';
 import { clusterPaths } from '../../../../src/cluster/state/paths.ts';
 import { changeClusterState, writeClusterState } from '../../../cli/cluster-state.ts';
@@ -55,6 +54,7 @@ async function startDocker(): Promise<DockerStandIn> {
 }
 
 const IDS = ['n1', 'n2', 'n3'];
+const SERVICES = Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`, 'network:/network'] }]));
 
 /** Writes the state file of a running cluster, which was started on this host. */
 function writeRunning(home: string, port: number, host = 'here'): void {
@@ -70,8 +70,7 @@ function writeRunning(home: string, port: number, host = 'here'): void {
 async function makeCluster(home: string, { engine }: DockerStandIn, port: number): Promise<void> {
   writeRunning(home, port);
   engine.images.add(imageName());
-  const services = Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`, 'network:/network'] }]));
-  await composeText('lab', JSON.stringify({ services }), ['up', '--detach'], { timeoutMs: 60_000 });
+  await composeText('lab', JSON.stringify({ services: SERVICES }), ['up', '--detach'], { timeoutMs: 60_000 });
 }
 
 function dockerCommands(docker: DockerStandIn, { home }: CliFixture, port: number): Commands {
@@ -113,10 +112,9 @@ function dockerCommands(docker: DockerStandIn, { home }: CliFixture, port: numbe
         if (disconnected) container.networks.clear();
       },
     }),
-    volume: command({
-      args: { name: text },
-      options: { project: text },
-      run: ({ name, project }) => void docker.engine.createVolume(name, { [PROJECT_LABEL]: project }),
+    'remove-all': command({
+      run: async () =>
+        void (await composeText('lab', JSON.stringify({ services: SERVICES }), ['down', '--volumes'], { timeoutMs: 60_000 })),
     }),
     'started-on': command({
       args: { host: text },
@@ -124,10 +122,6 @@ function dockerCommands(docker: DockerStandIn, { home }: CliFixture, port: numbe
     }),
     copy: command({
       run: () => cpSync(clusterPaths('default', home.path).directory, clusterPaths('two', home.path).directory, { recursive: true }),
-    }),
-    'remove-project': command({
-      args: { project: text },
-      run: async ({ project }) => `${(await removeProject(project)) ? 'nothing' : 'something'} is left`,
     }),
   };
 }

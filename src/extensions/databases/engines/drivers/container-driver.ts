@@ -8,10 +8,10 @@
 
 import { join } from 'node:path';
 import { listClusterVolumes, observeContainers } from '../../../../cluster/drivers/compose/containers.ts';
-import { adviseLocalTarget, dockerInfo } from '../../../../cluster/drivers/compose/docker.ts';
+import { adviseLocalTarget, docker, dockerInfo } from '../../../../cluster/drivers/compose/docker.ts';
 import { composeDriverFor } from '../../../../cluster/drivers/compose/driver.ts';
-import { pullImage } from '../../../../cluster/drivers/compose/image.ts';
-import type { Driver, NodeRestart, NodeStartOptions, StartedNode } from '../../../../cluster/drivers/driver.ts';
+import { BUILD_MS, QUERY_TIMEOUT_MS } from '../../../../cluster/drivers/compose/image.ts';
+import type { Driver, DriverOptions, NodeRestart, NodeStartOptions, StartedNode } from '../../../../cluster/drivers/driver.ts';
 import { databasePortOf, type NodePlan, planOf } from '../../../../cluster/spec/node-plan.ts';
 import { type ClusterState, nodeIdsOf } from '../../../../cluster/state/cluster-state.ts';
 import { isListening } from '../../../../io/listening.ts';
@@ -178,4 +178,16 @@ async function untilOpen(url: string, { exit }: StartedNode): Promise<void> {
     return status?.phase === 'open';
   };
   await until(isOpenOrEnded, { withinMs: PRIMARY_MS, everyMs: POLL_MS });
+}
+
+/** Downloads an image from its registry if this machine does not have it. Returns its name. */
+async function pullImage(name: string, { signal, onStep }: DriverOptions): Promise<string> {
+  if ((await docker(['images', '--quiet', name], { timeoutMs: QUERY_TIMEOUT_MS, signal })) !== '') return name;
+  onStep?.(`downloading the image ${name}`);
+  await docker(['pull', name], {
+    timeoutMs: BUILD_MS,
+    signal,
+    onLine: (line) => onStep?.(`downloading the image ${name}: ${line.trim()}`),
+  });
+  return name;
 }

@@ -6,13 +6,14 @@ import { resolveEntry } from '#entry';
 import type { NodeStartOptions, StartedNode } from '../../../../cluster/drivers/driver.ts';
 import { tailLog } from '../../../../cluster/drivers/log-files.ts';
 import { endProcesses, spawnNode } from '../../../../cluster/drivers/process/spawn.ts';
-import { networkVariablesOf, rolePortsOf } from '../../../../cluster/spec/node-plan.ts';
+import { networkVariablesOf } from '../../../../cluster/spec/node-plan.ts';
 import { type ClusterState, GATEWAY } from '../../../../cluster/state/cluster-state.ts';
 import { isListening } from '../../../../io/listening.ts';
 import { sameProcess } from '../../../../io/process.ts';
 import { until } from '../../../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../../lib/errors.ts';
 import { migrateDirectory } from '../migration.ts';
+import { rolePortsOf } from '../role-ports.ts';
 import { requireTerm, termFileOf } from './reseed.ts';
 
 /** How long the gateway may take to listen, in ms. It loads its modules first. */

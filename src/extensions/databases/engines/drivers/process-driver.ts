@@ -13,7 +13,7 @@ import { endProcesses, untilGone } from '../../../../cluster/drivers/process/spa
 import { type NodePlan, planOf } from '../../../../cluster/spec/node-plan.ts';
 import type { ClusterState } from '../../../../cluster/state/cluster-state.ts';
 import type { ObservedNode } from '../../../../cluster/state/observe.ts';
-import { findChildren, signalProcess } from '../../../../io/process.ts';
+import { signalProcess } from '../../../../io/process.ts';
 import { until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { EngineName } from '../../../../store/api/store.ts';
@@ -24,6 +24,7 @@ import { openDiverged } from '../gateway/records.ts';
 import { findProgram } from '../programs.ts';
 import { moveAside } from '../replaced-data.ts';
 import type { Server } from '../server.ts';
+import { findChildren } from './child-processes.ts';
 import { endGateway, portsToStart, startGateway, untilListening } from './gateway-process.ts';
 import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 

@@ -16,7 +16,7 @@ import { planOf } from '../../../../cluster/spec/node-plan.ts';
 import type { ClusterState } from '../../../../cluster/state/cluster-state.ts';
 import type { ObservedNode } from '../../../../cluster/state/observe.ts';
 import type { ClusterPaths } from '../../../../cluster/state/paths.ts';
-import { retryUntilSuccess, tryWithin, until } from '../../../../io/wait.ts';
+import { retryUntilSuccess, until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import { majorityOf } from '../../../../lib/majority.ts';
 import { suggest } from '../../../../lib/suggested-command.ts';
@@ -29,6 +29,7 @@ import type { EngineOptions } from '../engine.ts';
 import { ownersIn } from '../gateway/owners.ts';
 import { readTerm, type Term } from '../gateway/term.ts';
 import { requireKnownFormat } from '../migration.ts';
+import { tryWithin } from '../try-within.ts';
 
 /** How long a member may take to tell whether a majority answers it, in ms. It has to ask the leader, through the simulated delays. */
 const ANSWER_MS = 5_000;

@@ -6,8 +6,9 @@
  *
  * Invariant: a replica connects only to an incarnation of the source with which it was compared or assessed.
  */
-import { tryWithin, until } from '../../../../io/wait.ts';
+import { until } from '../../../../io/wait.ts';
 import type { Ms } from '../../../../lib/units.ts';
+import { tryWithin } from '../try-within.ts';
 import type { GatewayContext } from './context.ts';
 import type { Opening } from './opening.ts';
 

@@ -2,9 +2,10 @@
  * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean
  * equal data. A data setting can break that. This file only reads.
  */
-import { tryWithin } from '../../../../io/wait.ts';
+
 import type { Doubt } from '../../../../store/api/api.ts';
 import { hasApplied } from '../engine.ts';
+import { tryWithin } from '../try-within.ts';
 import type { Assessment } from './assessment.ts';
 import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';

@@ -1,10 +1,11 @@
 /** Serves a request for a promotion: claims the leadership, gets the verdict (verdict.ts), takes over (takeover.ts), and reports. */
 
-import { tryWithin, until } from '../../../../io/wait.ts';
+import { until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../../../store/api/api.ts';
 import { EPOCH_SIZE } from '../engine.ts';
+import { tryWithin } from '../try-within.ts';
 import type { Assessment } from './assessment.ts';
 import type { GatewayContext } from './context.ts';
 import type { Opening } from './opening.ts';

@@ -6,9 +6,10 @@
  * configured one.
  */
 
-import { tryWithin, until } from '../../../../io/wait.ts';
+import { until } from '../../../../io/wait.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import { UNKNOWN_POSITION } from '../engine.ts';
+import { tryWithin } from '../try-within.ts';
 import type { GatewayContext } from './context.ts';
 import { readBack } from './read-back.ts';
 import { notOpenError, requireQuorumInRange } from './refusals.ts';

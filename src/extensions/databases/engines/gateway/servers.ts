@@ -3,7 +3,7 @@
  * in memory, such as the positions for the lag. This file changes no server and no file.
  */
 
-import { type Time, tryWithin, within } from '../../../../io/wait.ts';
+import { type Time, within } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Advice } from '../../../../lib/next-step.ts';
 import { suggest } from '../../../../lib/suggested-command.ts';
@@ -11,6 +11,7 @@ import type { Ms } from '../../../../lib/units.ts';
 import { asKvctlError } from '../../../../store/node/response.ts';
 import { type Engine, type EngineStatus, hasErrantTransaction } from '../engine.ts';
 import { byReseeding } from '../stuck-replica.ts';
+import { tryWithin } from '../try-within.ts';
 import { ConnectWatch } from './connect-watch.ts';
 import type { ServerProcesses } from './owners.ts';
 import type { GatewayState } from './state.ts';

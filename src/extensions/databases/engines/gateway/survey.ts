@@ -4,9 +4,10 @@
  *
  * A log *fits* the primary if a comparison has shown that its replica can follow.
  */
-import { tryWithin, within } from '../../../../io/wait.ts';
+import { within } from '../../../../io/wait.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
+import { tryWithin } from '../try-within.ts';
 import { type Assessment, assess, notLosslessError, type PromotionChoice } from './assessment.ts';
 import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation, POLL_TIMEOUT_MS } from './servers.ts';

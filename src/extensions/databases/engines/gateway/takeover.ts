@@ -8,9 +8,10 @@
  * Invariant: no write is acknowledged after the positions were read that the candidate has to reach.
  */
 
-import { type PollOptions, retryUntilSuccess, tryWithin, until } from '../../../../io/wait.ts';
+import { type PollOptions, retryUntilSuccess, until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Ms } from '../../../../lib/units.ts';
+import { tryWithin } from '../try-within.ts';
 import { type Assessment, nodeWithLongestLog, type Observations } from './assessment.ts';
 import type { GatewayContext } from './context.ts';
 import type { Transfer } from './leadership.ts';

@@ -7,8 +7,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../io/file-error.ts';
-import { replaceDurably } from '../../../../io/replace-file.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
+import { replaceDurably } from '../replace-durably.ts';
 
 /** The stored record of the primary, its epoch and the quorum. */
 export interface Term {

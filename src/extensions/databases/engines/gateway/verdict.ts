@@ -2,13 +2,14 @@
  * Decides whether a promotion or its dry run may go ahead, before anything changes: the assessment of the logs (survey.ts), plus the doubts
  * about settings that can skip writes (doubts.ts). It also explains why a candidate cannot catch up. It only reads.
  */
-import { tryWithin } from '../../../../io/wait.ts';
+
 import { KvctlError } from '../../../../lib/errors.ts';
 import { majorityOf } from '../../../../lib/majority.ts';
 import type { Plans } from '../../../../lib/next-step.ts';
 import { formatAdvice } from '../../../../lib/next-step-text.ts';
 import { currentCluster } from '../../../../lib/suggested-command.ts';
 import type { Doubt } from '../../../../store/api/api.ts';
+import { tryWithin } from '../try-within.ts';
 import type { Assessment } from './assessment.ts';
 import type { GatewayContext } from './context.ts';
 import { findDoubts, findHolderOfSkippedWrite } from './doubts.ts';

@@ -18,7 +18,7 @@ import { explainOnlyReads, explainRequests } from '../../../../bench/report/head
 import type { RunInput } from '../../../../bench/report/input.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from '../../../../bench/report/kinds/kind.ts';
 import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from '../../../../bench/report/kinds/loads.ts';
-import { candidateBlocks, changeSection } from '../../../../bench/report/kinds/settings.ts';
+import { candidateBlocks } from '../../../../bench/report/kinds/settings.ts';
 import { loadTable } from '../../../../bench/report/loads/load-table.ts';
 import { warmUpTerms } from '../../../../bench/report/method.ts';
 import { analyseSweep } from '../../../../bench/report/sweep-analysis.ts';
@@ -26,6 +26,7 @@ import { ESTIMATE_MARK, estimateNote } from '../../../../bench/report/tables/adv
 import { loadVerdict } from '../../../../bench/report/verdict.ts';
 import type { Advice } from '../../../../traits/advice/topology.ts';
 import type { DatabaseResult } from '../schema.ts';
+import { changeSection } from './change-section.ts';
 import { databaseHeadline, databaseMethod, databaseTables, databaseTitle, explainDatabase } from './existing-database.ts';
 
 const LEGEND = 'Here quorum k waits for the k fastest of all connected replicas, not counting the primary.';

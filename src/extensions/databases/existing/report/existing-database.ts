@@ -8,7 +8,6 @@
 import { existingLatency } from '../../../../bench/analysis/quorums/advice.ts';
 import type { BenchCluster, BenchResult } from '../../../../bench/analysis/schemas/result-schema.ts';
 import { type Block, type Headline, headlineFrom, tableBlock } from '../../../../bench/report/document.ts';
-import { explainExisting } from '../../../../bench/report/explain/advice.ts';
 import { ms, quorums } from '../../../../bench/report/format.ts';
 import { type ColumnDefinition, tableOf } from '../../../../bench/report/tables/table.ts';
 import { capitalised, count } from '../../../../lib/text.ts';
@@ -16,8 +15,10 @@ import { percent } from '../../../../lib/units.ts';
 import type { MeasuredStore } from '../../../../store/api/store.ts';
 import { measuredLevelOf } from '../../../../traits/advice/evaluate.ts';
 import type { Advice } from '../../../../traits/advice/topology.ts';
-import { descriptorOf, levelNameOf, traitsOf } from '../../../../traits/traits.ts';
+import { descriptorOf, traitsOf } from '../../../../traits/traits.ts';
+import { levelNameOf } from '../level-name.ts';
 import type { DatabaseResult } from '../schema.ts';
+import { explainExisting } from './explain-existing.ts';
 
 type ReportedReplica = DatabaseResult['replicas'][number];
 type CommitLevelResult = DatabaseResult['commit_levels'][number];

@@ -4,8 +4,8 @@ import { expectedLoadMs, type LoadOptions } from '../../../../bench/plan/load.ts
 import type { ExperimentPlan, MeasureStep } from '../../../../bench/plan/plan.ts';
 import { DEFAULT_WARM_UP_WRITES } from '../../../../bench/plan/warm-up.ts';
 import type { Ms } from '../../../../lib/units.ts';
-import { levelNameOf } from '../../../../traits/traits.ts';
 import type { FoundDatabase } from '../existing.ts';
+import { levelNameOf } from '../level-name.ts';
 
 /**
  * How a row is measured.

@@ -8,7 +8,6 @@
 import type { Row, RunResult } from '../../../../bench/analysis/schemas/result-schema.ts';
 import { LAB_LOAD } from '../../../../bench/plan/load.ts';
 import { keyOf } from '../../../../bench/plan/mix.ts';
-import { lockWait } from '../../../../bench/stats/row-locks.ts';
 import { summarise } from '../../../../bench/stats/statistics.ts';
 import { Prng } from '../../../../lib/prng.ts';
 import { percentile } from '../../../../lib/quantile.ts';
@@ -22,6 +21,7 @@ import type { DatabaseResult } from '../schema.ts';
 import { remarksOf } from './describe-plan.ts';
 import { type EstimateInput, estimate, withoutTimes } from './estimate.ts';
 import { storedFractionsAt } from './forecast-from-lag.ts';
+import { lockWait } from './lock-wait.ts';
 import type { DatabasePlan } from './plan.ts';
 
 export type CommitLevelResult = DatabaseResult['commit_levels'][number];

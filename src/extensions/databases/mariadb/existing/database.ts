@@ -7,7 +7,7 @@
 import { sleep, until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Ms } from '../../../../lib/units.ts';
-import type { Address } from '../../../../traits/address.ts';
+import type { Address } from '../../address.ts';
 import { CONNECT_MS } from '../../engines/client-timeouts.ts';
 import { ReconnectingClient } from '../../engines/reconnecting-client.ts';
 import {

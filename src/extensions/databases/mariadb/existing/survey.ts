@@ -2,8 +2,8 @@
 import { KvctlError } from '../../../../lib/errors.ts';
 import { isAtLeast } from '../../../../lib/program-version.ts';
 import { capitalised } from '../../../../lib/text.ts';
-import type { Address } from '../../../../traits/address.ts';
 import { traitsOf } from '../../../../traits/traits.ts';
+import type { Address } from '../../address.ts';
 import { type FoundDatabase, NAME, untimedIfDistant } from '../../existing/existing.ts';
 import type { Connection } from '../connection.ts';
 import { dialectOf, type SqlDialect, withPositions } from './dialect.ts';

@@ -1,9 +1,9 @@
 /** The checks of unusual input: odd keys and values, and broken requests. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { renderRequest } from '../../../../store/api/labs/call.ts';
 import { parsedOrText, replyOf, shows } from '../../labs/api/client.ts';
 import { isCrash, type LabExchange } from '../../labs/api/exchange.ts';
+import { renderRequest } from '../../labs/api/render-request.ts';
 import { type Check, failed, pass, unknown } from '../harness/check.ts';
 import type { Cause } from '../harness/failure-hints.ts';
 import { mapConcurrently, type SystemUnderTest } from '../harness/system-under-test.ts';

@@ -1,12 +1,13 @@
 /** Prints the results as a page of Markdown: what was graded and how, every verdict with its reason, and the evidence for what failed. */
 
 import type { KvctlError } from '../../../../lib/errors.ts';
-import { codeBlock, markdownRows } from '../../../../lib/markdown.ts';
+import { markdownRows } from '../../../../lib/markdown.ts';
 import { markdownText, visibleLines } from '../../../../lib/text.ts';
 import { formatMs } from '../../../../lib/units.ts';
 import { mappingText } from '../../labs/api/mapping-file.ts';
 import { blameOf, forStudent } from '../../labs/grading-error.ts';
 import { type Figures, PART_TITLES } from '../harness/check.ts';
+import { codeBlock } from './code-block.ts';
 import { type CheckRow, countsText, type GradeReport } from './document.ts';
 import { aboutCommands, repeatRace, repeatRequests, repeatTimes } from './reproduce.ts';
 

@@ -5,12 +5,12 @@
  * Invariant: the commands change no file of the submission.
  */
 import { stringify } from 'yaml';
-import { codeBlock } from '../../../../lib/markdown.ts';
 import { list, markdownText, shellWord, visible } from '../../../../lib/text.ts';
-import { renderRequest } from '../../../../store/api/labs/call.ts';
 import type { DialectCall, Mapping } from '../../../../store/api/labs/dialect.ts';
 import { assignments, changesBefore, curlOf, outcomeOf, preparationOf, type RequestRow, responseTextOf } from '../../labs/api/exchange.ts';
+import { renderRequest } from '../../labs/api/render-request.ts';
 import type { ComposeStart } from '../../labs/submission/plan.ts';
+import { codeBlock } from './code-block.ts';
 import type { Evidence } from './document.ts';
 
 /** The servers as their owner reaches them. */

@@ -6,11 +6,11 @@
 import { randomBytes } from 'node:crypto';
 import { type PollOptions, pollFor } from '../../../../io/wait.ts';
 import { parseJson } from '../../../../lib/text.ts';
-import { renderRequest } from '../../../../store/api/labs/call.ts';
 import type { DialectCall, Mapping, Template } from '../../../../store/api/labs/dialect.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import { type NodeRequest, send } from './connection.ts';
 import type { LabExchange } from './exchange.ts';
+import { renderRequest } from './render-request.ts';
 
 /** The outcome of a write or a delete. */
 export interface Reply extends LabExchange {

@@ -15,10 +15,10 @@ import { brotliDecompress, gunzip, inflate } from 'node:zlib';
 import { getStreamAsBuffer, MaxBufferError } from 'get-stream';
 import { sendRequest } from '../../../../io/http.ts';
 import { awakeNow } from '../../../../io/suspension.ts';
-import type { RenderedRequest } from '../../../../store/api/labs/call.ts';
 import { reasonOf } from '../../../../store/client/response.ts';
 import type { LabNode } from '../servers.ts';
 import type { LabExchange } from './exchange.ts';
+import type { RenderedRequest } from './render-request.ts';
 
 export interface NodeRequest extends Omit<RenderedRequest, 'method'> {
   readonly method: RenderedRequest['method'] | 'OPTIONS';

@@ -7,13 +7,13 @@
 
 import { awakeNow } from '../../../../io/suspension.ts';
 import { until } from '../../../../io/wait.ts';
-import { renderRequest } from '../../../../store/api/labs/call.ts';
 import type { DialectCall, Mapping } from '../../../../store/api/labs/dialect.ts';
 import type { LabNode, Servers } from '../servers.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
 import { Api, freshText, parsedOrText, shows } from './client.ts';
 import { send } from './connection.ts';
 import { readCalls, templateAround } from './recognise-api.ts';
+import { renderRequest } from './render-request.ts';
 
 /** How long a write may take to reach a follower with the delays of its own file, in ms. */
 const ARRIVAL_MS = 5_000;

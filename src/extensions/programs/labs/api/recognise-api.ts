@@ -11,13 +11,14 @@
 import { awakeNow } from '../../../../io/suspension.ts';
 import { pollFor, until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
-import { callText, renderRequest } from '../../../../store/api/labs/call.ts';
+import { callText } from '../../../../store/api/labs/call.ts';
 import type { DialectCall, Mapping, Template } from '../../../../store/api/labs/dialect.ts';
 import { advised } from '../grading-error.ts';
 import type { LabNode } from '../servers.ts';
 import { freshText, NO_ROUTE, NOT_READY, parsedOrText, replyOf } from './client.ts';
 import { send } from './connection.ts';
 import type { LabExchange } from './exchange.ts';
+import { renderRequest } from './render-request.ts';
 import { withKey } from './source-paths.ts';
 import { READ_ROUNDS, READS_AT_ONCE } from './split-node.ts';
 

@@ -10,7 +10,7 @@
  */
 
 import { basename, dirname, relative, resolve } from 'node:path';
-import { compose, findCompose, isPodmanCompose, START_PODMAN_SOCKET } from '../../../../cluster/drivers/compose/docker.ts';
+import { compose, findCompose, QUERY_TIMEOUT_MS, run, START_PODMAN_SOCKET } from '../../../../cluster/drivers/compose/docker.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Result } from '../../../../lib/result.ts';
 import { findMapping, type MappingFile } from '../api/mapping-file.ts';
@@ -327,4 +327,12 @@ function refusalError(file: string, refused: readonly string[]): KvctlError {
     `${file} asks for more than its own containers:\n${refused.map((line) => `  ${line}`).join('\n')}\nIt was not started`,
     '. Read the file, and if you trust its author, say --trust',
   );
+}
+
+/** Returns true if Compose is podman-compose, which `podman compose` and `docker compose` may run, too. */
+async function isPodmanCompose(): Promise<boolean> {
+  const { command, version } = await findCompose();
+  // podman-compose and the old docker-compose both have versions 1.x, so only their full output tells them apart.
+  if (!version.startsWith('1.')) return false;
+  return (await run([...command, 'version'], { timeoutMs: QUERY_TIMEOUT_MS })).includes('podman-compose');
 }

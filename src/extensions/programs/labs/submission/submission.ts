@@ -5,7 +5,6 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { removeProject } from '../../../../cluster/drivers/compose/remove-project.ts';
 import { isPortFree } from '../../../../cluster/drivers/ports.ts';
 import { awakeNow } from '../../../../io/suspension.ts';
 import { sleep, until } from '../../../../io/wait.ts';
@@ -14,6 +13,7 @@ import { fail, ok, type Result } from '../../../../lib/result.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import { send } from '../api/connection.ts';
 import { Containers } from '../compose/containers.ts';
+import { removeProject } from '../compose/remove-project.ts';
 import { asMapping, type YamlMapping } from '../compose/sandbox.ts';
 import type { ComposeNode, PublishedPort } from '../compose/services.ts';
 import { type ComposeSettings, type Variables, variablesOf } from '../compose/settings.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { lockWait } from '../../../src/bench/stats/row-locks.ts';
-import { Prng } from '../../../src/lib/prng.ts';
+import { lockWait } from '../../../../../src/extensions/databases/existing/testbed/lock-wait.ts';
+import { Prng } from '../../../../../src/lib/prng.ts';
 
 /** Keys as the load generator draws them. */
 const drawn = (writes: number, keys: number) => {

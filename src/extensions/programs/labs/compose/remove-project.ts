@@ -1,6 +1,6 @@
 /** Removes what a Compose project has in Docker, by its label. That needs no Compose file. */
-import { docker } from './docker.ts';
-import { PROJECT_LABEL } from './list-containers.ts';
+import { docker } from '../../../../cluster/drivers/compose/docker.ts';
+import { PROJECT_LABEL } from '../../../../cluster/drivers/compose/list-containers.ts';
 
 const LIST_MS = 60_000;
 const REMOVE_MS = 5 * 60_000;

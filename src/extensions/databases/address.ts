@@ -4,10 +4,10 @@
  * Only the connections get its password. Files, messages and repeated commands contain `shown`, which has none.
  */
 
-import { fail, ok, type Result } from '../lib/result.ts';
-import { list } from '../lib/text.ts';
-import { ENGINES, type EngineName } from '../store/api/store.ts';
-import { DESCRIPTORS } from './traits.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
+import { list } from '../../lib/text.ts';
+import { ENGINES, type EngineName } from '../../store/api/store.ts';
+import { DESCRIPTORS } from '../../traits/traits.ts';
 
 export interface Address {
   readonly engine: EngineName;

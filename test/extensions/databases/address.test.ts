@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseAddress, withoutPassword } from '../../src/traits/address.ts';
+import { parseAddress, withoutPassword } from '../../../src/extensions/databases/address.ts';
 
 test.each([
   ['postgres://bench:s%2Fcret@db1.internal/test?sslmode=require', 's/cret', 'postgres://bench@db1.internal/test?sslmode=require'],
