@@ -91,6 +91,8 @@ test.each<[Crash, string]>([
   [{ ...LATE, quorum: 3, isForced: true }, '0'],
   [{ ...LATE, fault: { nodes: ['n2'] } }, '0'],
   [{ ...LATE, fault: { kind: 'partition', groups: ['n1'] } }, '0?'],
+  [{ ...LATE, fault: { kind: 'partition', groups: ['n1,n3'], nodes: ['n1', 'n3'] } }, '0?'],
+  [{ ...LATE, fault: { kind: 'partition', groups: ['n3'], nodes: ['n3'] } }, '0'],
   [{ ...LATE, fault: { kind: 'restart', until_ms: null } }, '0?'],
   [SLOW, '0?'],
   [{ ...SLOW, lost: 1 }, '1'],
