@@ -57,7 +57,7 @@ function play(store: Parameters<typeof traitsOf>[0], rounds: number, restartAt: 
     epoch = nextEpoch;
     const earlier = earlierWrites(ledger, beganMs);
     const own = ledger.add(writes, step);
-    ledger.addMark({ kind: 'restart', text: '', nodes: ['n1'], at_ms: beganMs + restartAt - 0.25, until_ms: null }, step);
+    ledger.addEvent({ kind: 'restart', text: '', nodes: ['n1'], at_ms: beganMs + restartAt - 0.25, until_ms: null }, step);
     const proof = ledger.judge({ atMs: beganMs + KEYS, epoch, rows: new Map(rows), isFinal: true });
     readableWrites(ledger, { beganMs, earlier, own, proof });
     if (step.all.lost > 0) throw new Error('the ledger has found a loss, although the leader has every write');

@@ -1,14 +1,14 @@
 /**
  * Divides a load into phases at its events, such as a kill or a failover, and computes the values of each phase. The result stores the
- * events as marks. With a kill at 2 s and a restart at 5 s, a load has three phases.
+ * events in `marks`. With a kill at 2 s and a restart at 5 s, a load has three phases.
  *
- * A mark has the time at which its event began (`began_ms`), and the time at which it had taken effect (`at_ms`). A phase begins when its
+ * An event has the time at which it began (`began_ms`), and the time at which it had taken effect (`at_ms`). A phase begins when its
  * event begins, and a request belongs to the phase in which it was due. `cutLoad` applies this rule, also to the segments of a split load.
  * A success shows nothing about a fault that was still under way, so it stays in the phase before that fault.
  *
  * A timeline uses only what a run folder has, so a run that was killed gets one too. It records what followed what, and no cause.
  */
-import { hasEffect, isFault, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { type EventKind, hasEffect, isFault, TRAITS } from '../../cluster/model/action.ts';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -24,16 +24,16 @@ import { countStale, countUnjudged } from './followers/staleness.ts';
 import { type Load, withLoads } from './loads.ts';
 import { longFailures } from './rows/long-failures.ts';
 import { judgePhase } from './rows/row-reliability.ts';
-import type { Mark, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
+import type { Phase, RunEvent, RunResult, Timeline } from './schemas/result-schema.ts';
 import { outagesOf } from './write-outage.ts';
 
 type RequestsByRow = ReadonlyMap<string, readonly Sample[]>;
 
 /** The beginning of a phase. Its times count from the beginning of the load. */
 interface Boundary {
-  readonly marks: readonly Mark[];
+  readonly events: readonly RunEvent[];
   readonly fromMs: Ms;
-  /** When all its marks had taken effect. */
+  /** When all its events had taken effect. */
   readonly doneMs: Ms;
   /** When its faults had taken effect; absent without any. */
   readonly faultsDoneMs?: Ms;
@@ -75,22 +75,22 @@ export function shiftTimes(sample: Sample, byMs: Ms): Sample {
 }
 
 /** Returns the faults that had taken effect at this time of the run, and were not yet undone. */
-export function faultsAt(marks: readonly Mark[], atMs: Ms): Mark[] {
-  return marks.filter(({ at_ms: fromMs, until_ms: untilMs }) => fromMs <= atMs && untilMs !== null && untilMs > atMs);
+export function faultsAt(events: readonly RunEvent[], atMs: Ms): RunEvent[] {
+  return events.filter(({ at_ms: fromMs, until_ms: untilMs }) => fromMs <= atMs && untilMs !== null && untilMs > atMs);
 }
 
 /** Returns the nodes that these faults have killed or paused, in the order of their numbers. */
-export function downNodes(faults: readonly Mark[]): string[] {
+export function downNodes(faults: readonly RunEvent[]): string[] {
   // `isSilent` is true for the kinds of faults that keep a node from responding. A run of another version may have unknown kinds.
-  const ids = faults.flatMap(({ kind, nodes }) => (TRAITS[kind as MarkKind]?.isSilent ? nodes : []));
+  const ids = faults.flatMap(({ kind, nodes }) => (TRAITS[kind as EventKind]?.isSilent ? nodes : []));
   return [...new Set(ids)].sort(compareNodeIds);
 }
 
 /** Returns null if nothing happened during the load, or if its requests are missing. */
-function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRow, lag: LagSamples): Timeline | null {
+function buildTimeline(load: Load, events: readonly RunEvent[], samples: RequestsByRow, lag: LagSamples): Timeline | null {
   const [first] = load.rows;
   const originMs = first.began_ms;
-  const boundaries = phaseBoundaries(marks, originMs, load.lastRow.ended_ms);
+  const boundaries = phaseBoundaries(events, originMs, load.lastRow.ended_ms);
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => shiftedLoadRequests(samples.get(row) ?? [], beganMs - originMs));
   // The first boundary is the beginning of the load, and not an event.
   const hasEvents = boundaries.length > 1;
@@ -99,24 +99,24 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
   const writesBeforeFirstEvent = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
   // Under a fault, a write may wait for a slower follower than its floor assumes, so the overhead of such a load is unknown.
-  const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(writesBeforeFirstEvent, load) : null;
+  const overheadMs = faultsAt(events, originMs).length === 0 ? meanOverhead(writesBeforeFirstEvent, load) : null;
   const cuts = cutLoad(requests, boundaries);
   const phases = cuts.map((cut, index) => {
-    const pastMarks = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
-    const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
+    const pastEvents = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.events);
+    const phase = { from_ms: cut.fromMs, events: eventsOf(cut.events), done_ms: cut.doneMs };
     const state = {
-      quorum: quorumAfter(pastMarks, load),
-      leader: leaderAfter(pastMarks, load),
-      down: downAfter(pastMarks, marks, originMs),
+      quorum: quorumAfter(pastEvents, load),
+      leader: leaderAfter(pastEvents, load),
+      down: downAfter(pastEvents, events, originMs),
     };
     const lagSamples = lagInPart(lag.get(load.name) ?? [], startsMs, index);
     const greatest = greatestLag(peakLags(lagSamples));
     const untilMs = startsMs[index + 1] ?? Number.POSITIVE_INFINITY;
-    // Marks are on the clock of the run, so the period of the phase is converted to it.
+    // Events are on the clock of the run, so the period of the phase is converted to it.
     const phaseEndMs = Math.min(originMs + untilMs, load.lastRow.ended_ms);
     const period = { fromMs: originMs + cut.fromMs, toMs: phaseEndMs, leader: state.leader };
     const values = { ...phase, ...state, ...summarizePhase(cut.requests, untilMs) };
-    const withLag = greatest === undefined ? values : { ...values, lag: withAwayReason(greatest, marks, period) };
+    const withLag = greatest === undefined ? values : { ...values, lag: withAwayReason(greatest, events, period) };
     return overheadMs === null ? withLag : judgePhase(withLag, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
@@ -125,39 +125,39 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
 }
 
 /** Returns when the events of a load began, also those after its end. The load began at `originMs`. */
-export function eventTimes(marks: readonly Mark[], originMs: Ms): Ms[] {
-  return phaseBoundaries(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
+export function eventTimes(events: readonly RunEvent[], originMs: Ms): Ms[] {
+  return phaseBoundaries(events, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
 }
 
-function changesLeader(mark: Mark): boolean {
-  return hasEffect(mark, 'promotes');
+function changesLeader(event: RunEvent): boolean {
+  return hasEffect(event, 'promotes');
 }
 
-function quorumAfter(pastMarks: readonly Mark[], { rows: [first] }: Load): number {
-  const lastChange = pastMarks.findLast(({ quorum }) => quorum !== undefined);
+function quorumAfter(pastEvents: readonly RunEvent[], { rows: [first] }: Load): number {
+  const lastChange = pastEvents.findLast(({ quorum }) => quorum !== undefined);
   return lastChange?.quorum ?? first.quorum;
 }
 
-function leaderAfter(pastMarks: readonly Mark[], { firstLeader }: Load): string {
-  const changes = pastMarks.filter(changesLeader);
+function leaderAfter(pastEvents: readonly RunEvent[], { firstLeader }: Load): string {
+  const changes = pastEvents.filter(changesLeader);
   const lastChange = changes.sort((a, b) => a.at_ms - b.at_ms).at(-1);
   return lastChange?.nodes[0] ?? firstLeader;
 }
 
-/** Returns the nodes that were down once the events `pastMarks` of a load had taken effect. The load began at `originMs`. */
-function downAfter(pastMarks: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
-  const beforeLoad = marks.filter((mark) => beginningOf(mark) < originMs);
-  // The mark of a fault does not name the event that has undone it. But its `until_ms` is the `at_ms` of that event, which identifies it.
-  const endsOfPastEventsMs = new Set(pastMarks.map((mark) => mark.at_ms));
-  const isInForce = ({ until_ms: untilMs }: Mark): boolean => {
-    // A mark without a duration is not a fault.
+/** Returns the nodes that were down once the events `pastEvents` of a load had taken effect. The load began at `originMs`. */
+function downAfter(pastEvents: readonly RunEvent[], events: readonly RunEvent[], originMs: Ms): string[] {
+  const beforeLoad = events.filter((event) => beginningOf(event) < originMs);
+  // A fault does not name the event that has undone it. But its `until_ms` is the `at_ms` of that event, which identifies it.
+  const endsOfPastEventsMs = new Set(pastEvents.map((event) => event.at_ms));
+  const isInForce = ({ until_ms: untilMs }: RunEvent): boolean => {
+    // An event without a duration is not a fault.
     if (untilMs === null) return false;
     const lastedIntoLoad = untilMs > originMs;
     // The order of the times cannot decide this: a later phase may undo the fault before a slow event of this phase has taken effect.
     const wasUndone = endsOfPastEventsMs.has(untilMs);
     return lastedIntoLoad && !wasUndone;
   };
-  return downNodes([...beforeLoad, ...pastMarks].filter(isInForce));
+  return downNodes([...beforeLoad, ...pastEvents].filter(isInForce));
 }
 
 /** Returns null if no write has a known floor. Waiting for a row lock grows with the delays, and so is no overhead. */
@@ -178,10 +178,10 @@ function initialWaitMs({ rows: [{ delay, quorum, conditions }], sweep }: Load): 
   return conditions.loss != null || quorum > delays.length ? null : expectedKth(delays, quorum);
 }
 
-/** The mark `quorum 3 → 5` becomes the event `quorum 5`, because the previous quorum differs between the rows of a sweep. */
-function eventsOf(marks: readonly Mark[]): Phase['events'] {
-  const events = marks.map(({ kind, text, quorum }) => ({ kind, text: quorum === undefined ? text : `quorum ${quorum}` }));
-  // One action has several marks if its nodes recovered at different times.
+/** The text `quorum 3 → 5` becomes `quorum 5`, because the previous quorum differs between the rows of a sweep. */
+function eventsOf(stored: readonly RunEvent[]): Phase['events'] {
+  const events = stored.map(({ kind, text, quorum }) => ({ kind, text: quorum === undefined ? text : `quorum ${quorum}` }));
+  // One action has several events if its nodes recovered at different times.
   return [...new Map(events.map((event) => [event.text, event])).values()];
 }
 
@@ -190,23 +190,23 @@ function shiftedLoadRequests(samples: readonly Sample[], offsetMs: Ms): Sample[]
 }
 
 /** Returns when an event began. For a failover, that is the time at which kvctl detected it. */
-export function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
+export function beginningOf({ began_ms: beganMs, at_ms: atMs }: RunEvent): Ms {
   return beganMs ?? atMs;
 }
 
 /** The first boundary is the beginning of the load. */
-function phaseBoundaries(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary[] {
-  const during = marks.filter((mark) => beginningOf(mark) >= originMs && beginningOf(mark) <= endMs);
+function phaseBoundaries(events: readonly RunEvent[], originMs: Ms, endMs: Ms): Boundary[] {
+  const during = events.filter((event) => beginningOf(event) >= originMs && beginningOf(event) <= endMs);
   const inOrder = during.toSorted((a, b) => beginningOf(a) - beginningOf(b));
   const sinceOrigin = (atMs: Ms): Ms => Number((atMs - originMs).toFixed(3));
-  const doneMsOf = (group: readonly Mark[]): Ms => sinceOrigin(Math.max(...group.map((mark) => mark.at_ms)));
+  const doneMsOf = (group: readonly RunEvent[]): Ms => sinceOrigin(Math.max(...group.map((event) => event.at_ms)));
   const later = [...Map.groupBy(inOrder, beginningOf)].map(([beganMs, group]) => ({
-    marks: group,
+    events: group,
     fromMs: sinceOrigin(beganMs),
     doneMs: doneMsOf(group),
     ...(group.some(isFault) && { faultsDoneMs: doneMsOf(group.filter(isFault)) }),
   }));
-  return [{ marks: [], fromMs: 0, doneMs: 0 }, ...later];
+  return [{ events: [], fromMs: 0, doneMs: 0 }, ...later];
 }
 
 /** `untilMs` is the end of the phase. */

@@ -66,8 +66,8 @@ import {
   type TestbedChoice,
 } from '../plan/plan.ts';
 import { withAudit } from './add-audit.ts';
+import { EventLog } from './event-log.ts';
 import { isAboutLost, judgeThreshold, unmeasured } from './judge-threshold.ts';
-import { Marks } from './marks.ts';
 import { settingConditions } from './setting-conditions.ts';
 
 /** The cluster as it was when a row was measured. */
@@ -136,7 +136,7 @@ interface StepEnd {
 }
 
 export class Recorder {
-  readonly marks = new Marks();
+  readonly events = new EventLog();
   readonly #freezes: Freeze[] = [];
   readonly #plan: ExperimentPlan;
   readonly #sweeps: readonly SweepData[];
@@ -218,7 +218,7 @@ export class Recorder {
   #testbedConditions(testbed: TestbedChoice, row: RowValues): Conditions {
     switch (testbed.kind) {
       case 'temporary':
-        return { ...injectedFaults(this.marks.list(row.ended_ms), row.began_ms), target: testbed.spec.target };
+        return { ...injectedFaults(this.events.list(row.ended_ms), row.began_ms), target: testbed.spec.target };
       case 'running':
         return foundConditions(testbed.view.settings);
       case 'program':
@@ -344,7 +344,7 @@ export class Recorder {
       durability: this.#durabilityResult(),
       chaos: this.#chaos,
       steps: [...this.#steps, ...this.#skippedSteps()],
-      marks: this.marks.list(nowMs),
+      marks: this.events.list(nowMs),
       ...(freezes.length > 0 && { freezes }),
       parity: [...this.#parity],
       expectations: [...judged, ...this.#unjudgedExpectations()],

@@ -5,7 +5,7 @@
  * Unknown fields are refused everywhere: a misspelt one that is ignored would run another experiment than the file seems to describe.
  */
 import { z } from 'zod';
-import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { type Action, type EventKind, TRAITS } from '../../cluster/model/action.ts';
 import { ALL_SETTINGS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { DELAY_KINDS, meanOf, parseDistribution } from '../../lib/distribution.ts';
@@ -63,7 +63,7 @@ const delay = z
   .describe(`In ms: ${DELAY_KINDS}; then exceptions by node: 0-1000,n2=5,n3=50.`);
 
 /** Returns the schema of the delay that an action of this kind adds. It must be above 0. */
-const addedDelaySchema = (kind: MarkKind) =>
+const addedDelaySchema = (kind: EventKind) =>
   z
     .union([z.string(), z.number()])
     .superRefine((value, context) => {

@@ -45,8 +45,8 @@ export type PageAction =
   /** Reads the key of the last acknowledged write from the store of one node. Only a simulation does this. */
   | { readonly kind: 'read'; readonly nodes: string };
 
-/** The kind of a mark, which is an event on the timeline of a run: an action, or `takeover` for an automatic failover. */
-export type MarkKind = Action['kind'] | 'takeover';
+/** The kind of an event on the timeline of a run: an action, or `takeover` for an automatic failover. */
+export type EventKind = Action['kind'] | 'takeover';
 
 /** What an action can do to a node. A node that `stops` keeps only what it has stored, and one that `pauses` keeps its memory. */
 type NodeEffect = 'stops' | 'starts' | 'pauses' | 'resumes' | 'promotes';
@@ -55,7 +55,7 @@ interface ActionTraits {
   /** What it does to each of its nodes, in this order. */
   readonly effects: readonly NodeEffect[];
   /** The actions that end this one: `restart` ends `kill`. Empty if it is over at once, as `quorum`. */
-  readonly endedBy: readonly MarkKind[];
+  readonly endedBy: readonly EventKind[];
   /**
    * What the simulated network does while the action is a step of a scenario. It must run for an action that waits for a follower, as a
    * promotion does while the old leader runs.
@@ -68,7 +68,7 @@ interface ActionTraits {
    * refuse these.
    */
   readonly needsInjection?: true;
-  /** The colour of its mark in charts. Absent for an action that ends a fault, because a chart shades the time of the fault instead. */
+  /** The colour of its event in charts. Absent for an action that ends a fault, because a chart shades the time of the fault instead. */
   readonly tint?: string;
   /** The word on the button of a page that does it to one node. */
   readonly button?: string;
@@ -153,18 +153,18 @@ const TABLE = {
   heal: { effects: [], endedBy: [], network: 'runs', button: 'Heal' },
   'mend-disk': { effects: [], endedBy: [], network: 'runs', needsInjection: true, isSimulatedByNode: true },
   takeover: { effects: ['promotes'], endedBy: [], network: 'runs', tint: '#117733' },
-} as const satisfies Readonly<Record<MarkKind, ActionTraits>>;
+} as const satisfies Readonly<Record<EventKind, ActionTraits>>;
 
-export const TRAITS: Readonly<Record<MarkKind, ActionTraits>> = TABLE;
+export const TRAITS: Readonly<Record<EventKind, ActionTraits>> = TABLE;
 
 /** Returns true for an action whose effect lasts until another action ends it. A stored run may have kinds that this version lacks. */
 export function isFault({ kind }: { readonly kind: string }): boolean {
-  return (TRAITS[kind as MarkKind]?.endedBy.length ?? 0) > 0;
+  return (TRAITS[kind as EventKind]?.endedBy.length ?? 0) > 0;
 }
 
-/** Returns true if an action, its step or its mark has one of these effects on its nodes. */
+/** Returns true if an action, its step or its event has one of these effects on its nodes. */
 export function hasEffect({ kind }: { readonly kind: string }, ...effects: readonly NodeEffect[]): boolean {
-  return TRAITS[kind as MarkKind]?.effects.some((effect) => effects.includes(effect)) ?? false;
+  return TRAITS[kind as EventKind]?.effects.some((effect) => effects.includes(effect)) ?? false;
 }
 
 /** Returns true if the nodes of the action are down afterwards. */
@@ -178,8 +178,8 @@ export function mayLoseWrites(action: { readonly kind: string }): boolean {
 }
 
 /** The kinds that chaos draws as faults. */
-export type FaultKind = { [K in MarkKind]: (typeof TABLE)[K] extends { readonly chaos: string } ? K : never }[MarkKind];
-export const FAULT_KINDS = (Object.keys(TABLE) as MarkKind[]).filter((kind): kind is FaultKind => TRAITS[kind].chaos !== undefined);
+export type FaultKind = { [K in EventKind]: (typeof TABLE)[K] extends { readonly chaos: string } ? K : never }[EventKind];
+export const FAULT_KINDS = (Object.keys(TABLE) as EventKind[]).filter((kind): kind is FaultKind => TRAITS[kind].chaos !== undefined);
 
 /** Returns the selector of the nodes that the action is about; null if it is about all. */
 export function nodesOf(action: PageAction): string | null {

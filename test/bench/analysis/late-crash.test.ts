@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { withLateCrashes } from '../../../src/bench/analysis/late-crash.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
-import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunEvent, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { mainBlocks } from '../../../src/bench/report/document.ts';
 import { runRows } from '../../../src/bench/report/exports/csv.ts';
@@ -26,7 +26,7 @@ interface Crash {
   readonly quorum?: number;
   readonly delay?: string;
   readonly isForced?: boolean;
-  readonly fault?: Partial<Mark>;
+  readonly fault?: Partial<RunEvent>;
   readonly threshold?: string;
 }
 
@@ -51,7 +51,7 @@ function crashed(crash: Crash) {
   const sweep = singleLoad('one', { followers: 3, writes: 10, concurrency: 2, values: [`${quorum}`], delay, override });
   const { input, result: stored } = makeRun({ expectations: [], sweeps: [sweep] });
   const { row, ended_ms: endMs } = stored.sweeps[0]!.results[0]!;
-  const marks: Mark[] = [
+  const marks: RunEvent[] = [
     { kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms: endMs + 2_000, until_ms: endMs + 3_000, ...crash.fault },
     { kind: 'promote', text: 'promote n2', nodes: ['n2'], is_forced: isForced, at_ms: endMs + 2_500, until_ms: null },
   ];

@@ -1,7 +1,7 @@
 /** Generates random runs, and holds every general sentence of their reports against their raw data. audit.ts has the checks. */
 
 import { expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { RunEvent } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { explainRecommendation } from '../../../src/bench/report/explain/recommendation.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
@@ -61,7 +61,7 @@ function drawScenario(lab: DrawnLab, prng: Prng): Drawn {
       by: `${ms}`,
     })),
   ];
-  const marks = faults.map((fault): Mark => ({ ...fault, at_ms: 0, until_ms: 1e9 }));
+  const marks = faults.map((fault): RunEvent => ({ ...fault, at_ms: 0, until_ms: 1e9 }));
   const expectations = Array.from({ length: prng.int(4) }, (_, i) => ({
     step: `s${i}`,
     threshold: 'ok>0',

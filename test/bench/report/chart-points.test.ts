@@ -19,7 +19,7 @@ import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import type { SweptLab } from './bench-fixture.ts';
 import { dataOf, expectSelfContained, layersOf, stripsOf, valuesOf } from './chart-checks.ts';
-import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, markOf, quorumSweep } from './run-fixture.ts';
+import { eventOf, makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep } from './run-fixture.ts';
 
 const SMALL = { followers: 4, writes: 10 };
 
@@ -198,7 +198,7 @@ describe('a matrix', () => {
 test('a timeline has each request and lag at its time, the duration of a fault, and one scale for all rows', () => {
   const sweeps = [quorumSweep({ ...SMALL, values: ['1', '3'], readShare: 0.5 })];
   const rows = makeRun({ sweeps }).result.sweeps[0]!.results;
-  const marks = rows.map(({ began_ms: beganMs }) => markOf('pause', 'pause n5', beganMs + 10, beganMs + 30));
+  const marks = rows.map(({ began_ms: beganMs }) => eventOf('pause', 'pause n5', beganMs + 10, beganMs + 30));
   const { input, result } = makeRun({ sweeps, marks });
   const samples = [20, 40].map((atMs) => ({ node: 'n5', atMs, lagMs: atMs / 2, isBound: true as const }));
   const chart = chartOf({ ...input, lag: new Map(withLoads(result).loads.map(({ name }) => [name, samples])) }, 'timeline');

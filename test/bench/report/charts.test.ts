@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import { STALE_SHARE } from '../../../src/bench/analysis/metrics/step-metrics.ts';
-import type { Mark, StaleReads } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { RunEvent, StaleReads } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { assignLanes, type Span } from '../../../src/bench/report/charts/event-lanes.ts';
 import { spreadLabels } from '../../../src/bench/report/charts/labels.ts';
 import { staleCurvesChart } from '../../../src/bench/report/charts/stale-charts.ts';
@@ -11,7 +11,7 @@ import { thinOut } from '../../../src/bench/report/charts/thin-out.ts';
 import { timeChart } from '../../../src/bench/report/loads/timelines.ts';
 import { CHARTS, chartsOfLab } from './chart-cases.ts';
 import { expectNamed, expectSelfContained, expectValid, stripsOf, titleText, valuesOf } from './chart-checks.ts';
-import { makeRun, makeStale, markOf, type Story, singleLoad } from './run-fixture.ts';
+import { eventOf, makeRun, makeStale, type Story, singleLoad } from './run-fixture.ts';
 
 test.each(CHARTS)(
   '%s: every chart is a valid vega-lite specification with its data inside, a name, a title and a description',
@@ -65,9 +65,9 @@ describe('the time chart', () => {
 
   test('says how many failed, and draws a fault from the beginning of its action to that of its repair', () => {
     const down = singleLoad('load', { failShare: () => 1, writes: 10 });
-    const marks: Mark[] = [
-      { ...markOf('kill', 'kill n6', 700, 3000), began_ms: 200 },
-      { ...markOf('restart', 'restart n6', 3000), began_ms: 2000 },
+    const marks: RunEvent[] = [
+      { ...eventOf('kill', 'kill n6', 700, 3000), began_ms: 200 },
+      { ...eventOf('restart', 'restart n6', 3000), began_ms: 2000 },
     ];
     const { spec } = timeOf({ sweeps: [down, singleLoad('up')], marks });
     expect(spec['title']).toMatchObject({ text: ['10 of 110 writes failed'] });
@@ -75,12 +75,12 @@ describe('the time chart', () => {
   });
 
   test('names each kind of fault if the marks are too many for their whole texts', () => {
-    const kills = Array.from({ length: 10 }, (_, i) => markOf('kill', `kill n${i}`, 100 + i, 900));
+    const kills = Array.from({ length: 10 }, (_, i) => eventOf('kill', `kill n${i}`, 100 + i, 900));
     const marks = [
       ...kills,
-      markOf('pause', 'pause n6', 200, 500),
-      markOf('resume', 'resume n6', 500),
-      markOf('restart', 'restart n2', 700),
+      eventOf('pause', 'pause n6', 200, 500),
+      eventOf('resume', 'resume n6', 500),
+      eventOf('restart', 'restart n2', 700),
     ];
     const labels = valuesOf(stripsOf(timeOf({ sweeps: [singleLoad('up')], marks }))[0]!, 'text').map(({ text }) => text);
     expect(new Set(labels)).toEqual(new Set(['', 'kill', 'pause', 'n6', 'restart', 'n2', 'up']));

@@ -12,7 +12,7 @@ import { Prng } from '../../../src/lib/prng.ts';
 import { FIRST_SEED, fewOrAll } from '../../support/seeds.ts';
 import { type Lab, loadFacts, type SweptLab } from './bench-fixture.ts';
 import { titleText } from './chart-checks.ts';
-import { lookOf, makeBenchRun, makeRun, markOf, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
+import { eventOf, lookOf, makeBenchRun, makeRun, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
 
 const FAILURE_COLUMNS = ['failed', 'lost', 'lost later', 'failed reads', 'stale reads', 'max lag', 'write outage'];
 const SMALL = { followers: 3, writes: 30, delay: '50-150' };
@@ -116,7 +116,7 @@ function crashInput(): ReportInput {
   });
   const sweeps = [quorums('sweep', { writes: 100 }), crash];
   const beganMs = makeRun({ sweeps }).result.sweeps[1]!.results[0]!.began_ms;
-  return inputOf({ sweeps, marks: [markOf('kill', 'kill n4', beganMs + 1000, beganMs + 9000)] });
+  return inputOf({ sweeps, marks: [eventOf('kill', 'kill n4', beganMs + 1000, beganMs + 9000)] });
 }
 
 test('a narrow terminal leaves out the median, p99, the increase and the throughput, in that order, and never a failure', () => {

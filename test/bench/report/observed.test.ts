@@ -1,7 +1,7 @@
 /** The sentences and notes around the table of a scenario state only what the run has observed. */
 import { expect, test } from 'vitest';
 import { addAwayFollowers } from '../../../src/bench/analysis/followers/away-followers.ts';
-import type { Mark, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { RunEvent, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
 import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -10,7 +10,7 @@ import type { Sample } from '../../../src/store/client/sample.ts';
 import { parityRow } from '../../support/parity-row.ts';
 import { recorder } from '../../support/recorder.ts';
 import type { Lab } from './bench-fixture.ts';
-import { makeRun, markOf, quorumSweep } from './run-fixture.ts';
+import { eventOf, makeRun, quorumSweep } from './run-fixture.ts';
 
 interface Story {
   /** The texts of the events of each load, by their times in ms. */
@@ -28,10 +28,10 @@ function runOf({ events, request = () => ({}), rows = 1, lab }: Story): RunResul
   const run = makeRun({ sweeps: [{ ...base, name: 'load', parameter: 'keys', values, each: () => base }], expectations: [] });
   const results = run.result.sweeps.flatMap((sweep) => sweep.results);
   const marks = results.flatMap(({ began_ms: beganMs, ended_ms: endedMs }) =>
-    Object.entries(events).map(([atMs, text]): Mark => {
+    Object.entries(events).map(([atMs, text]): RunEvent => {
       const [kind = '', node = ''] = text.split(' ');
       const isFault = kind === 'kill' || kind === 'pause';
-      return { ...markOf(kind, text, beganMs + Number(atMs)), nodes: [node], until_ms: isFault ? endedMs + 1 : null };
+      return { ...eventOf(kind, text, beganMs + Number(atMs)), nodes: [node], until_ms: isFault ? endedMs + 1 : null };
     }),
   );
   const samples = run.samples.map((each) => {
@@ -149,7 +149,7 @@ test.each<[string, RunResult]>([
     'it has a parity step',
     { ...CRASH, steps: [{ step: 'parity', kind: 'parity', title: '', status: 'done', detail: '' } as RunResult['steps'][0]] },
   ],
-  ['it sweeps the quorum without actions', makeRun({ marks: [{ ...markOf('kill', 'kill n6', 0), until_ms: 100 }] }).result],
+  ['it sweeps the quorum without actions', makeRun({ marks: [{ ...eventOf('kill', 'kill n6', 0), until_ms: 100 }] }).result],
 ])('a scenario keeps its parity table if %s', (_, result) => {
   expect(screen(result)).toContain(PARITY_TABLE);
 });

@@ -9,12 +9,12 @@ import type { ReportInput } from '../../../src/bench/report/input.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import type { SweptLab } from './bench-fixture.ts';
 import { stripsOf, valuesOf } from './chart-checks.ts';
-import { makeRun, makeStale, markOf, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
+import { eventOf, makeRun, makeStale, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
 
 const SMALL = { followers: 3, writes: 10, delay: '50-150' };
 const sweep = (more: Partial<SweptLab> = {}): SweptLab => quorumSweep({ ...SMALL, name: 'sweep', values: ['1', '2'], ...more });
 /** These come after all loads. */
-const FAULTS = [markOf('kill', 'kill n4', 50_000, 51_000), markOf('restart', 'restart n4', 51_000)];
+const FAULTS = [eventOf('kill', 'kill n4', 50_000, 51_000), eventOf('restart', 'restart n4', 51_000)];
 
 function reportOf(story: Story, more: (result: RunResult) => Partial<RunResult> = () => ({})) {
   const { input, result } = makeRun({ expectations: [], ...story });
@@ -119,7 +119,7 @@ test('the page has a parity table once, and the notes that only its second copy 
 });
 
 test('phases get a table of their own only if the table of the loads lacks them', () => {
-  const marks = [markOf('pause', 'pause n4', 350, 60_000)];
+  const marks = [eventOf('pause', 'pause n4', 350, 60_000)];
   const hasPhases = (lab: SweptLab): boolean => reportOf({ sweeps: [lab], marks }).page.includes('Phases, with the latency');
   expect([hasPhases(singleLoad('one', SMALL)), hasPhases(sweep())]).toEqual([false, true]);
   expect(reportOf({ sweeps: [singleLoad('one', SMALL)], marks }).unfolded).toMatch(/<td[^>]*>[^<]*pause n4/);

@@ -16,7 +16,7 @@ import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
 import { expectReport, goldenOf } from './expect-report.ts';
-import { makeRun, makeStale, markOf, quorumSweep, RUNS, singleLoad } from './run-fixture.ts';
+import { eventOf, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from './run-fixture.ts';
 
 const COMMANDS: Readonly<Record<string, string>> = {
   bench: 'kvctl bench --seed 1',
@@ -73,7 +73,7 @@ test('the page of a history with a violation, and of one without', async () => {
 
 test('a chart of each form: lines, bars and a timeline', async () => {
   const sweeps = [quorumSweep({ values: ['1', '3'], delay: '0-400', writes: 40 })];
-  const marks = [markOf('kill', 'kill n6', 400, 900)];
+  const marks = [eventOf('kill', 'kill n6', 400, 900)];
   const charts = chartsOf(documentOf(makeRun({ sweeps, marks }).input));
   for (const name of ['latency-vs-quorum', 'throughput', 'time'])
     await expect(drawing(charts.find((chart) => chart.name === name)!)).toMatchFileSnapshot(goldenOf(`charts/${name}.yaml`));

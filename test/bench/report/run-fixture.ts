@@ -4,9 +4,9 @@ import { type StaleRead, stalePoints } from '../../../src/bench/analysis/followe
 import type {
   BenchResult,
   ExpectationResult,
-  Mark,
   ParityColumn,
   Row,
+  RunEvent,
   RunResult,
   StaleReads,
   StepResult,
@@ -33,7 +33,7 @@ export interface Story {
   readonly scenario?: string;
   readonly why?: string;
   readonly sweeps?: readonly SweptLab[];
-  readonly marks?: readonly Mark[];
+  readonly marks?: readonly RunEvent[];
   readonly steps?: readonly StepResult[];
   readonly parity?: readonly ParityColumn[];
   readonly expectations?: readonly ExpectationResult[];
@@ -84,7 +84,7 @@ function benchInput({ result: sweep, distributions = [] }: Pick<MadeBench, 'resu
 }
 
 /** Returns the first table of a benchmark with this sweep. */
-export function benchTable(sweep: BenchResult, marks: readonly Mark[] = []): Table {
+export function benchTable(sweep: BenchResult, marks: readonly RunEvent[] = []): Table {
   const input = benchInput({ result: sweep });
   const blocks = mainBlocks(documentOf({ ...input, result: { ...input.result, marks: [...marks] } }));
   return blocks.flatMap((block) => (block.kind === 'table' ? [block.table] : []))[0]!;
@@ -152,9 +152,9 @@ export const RUNS: Readonly<Record<string, Story>> = {
       quorumSweep({ name: 'delays', parameter: 'delay', values: ['0-10', '0-10,n3=50,n4=0-1000', '5'], each: (delay) => ({ delay }) }),
     ],
     marks: [
-      markOf('kill', 'kill n6', 2_000, 9_000),
-      markOf('quorum', 'quorum 3 → 5', 4_000),
-      markOf('partition', 'partition n1 from n2, n3', 5_000, 12_000),
+      eventOf('kill', 'kill n6', 2_000, 9_000),
+      eventOf('quorum', 'quorum 3 → 5', 4_000),
+      eventOf('partition', 'partition n1 from n2, n3', 5_000, 12_000),
     ],
   },
   'databases one after the other': {
@@ -178,10 +178,10 @@ export const RUNS: Readonly<Record<string, Story>> = {
       stepOf('kill-2', 'kill', 5, 90, { status: 'failed', detail: 'no such node' }),
       stepOf('get-3', 'get', null, null, { status: 'skipped' }),
     ],
-    marks: [markOf('kill', 'kill n6', 90, 100)],
+    marks: [eventOf('kill', 'kill n6', 90, 100)],
   },
   'a hundred marks': {
-    marks: Array.from({ length: 100 }, (_, i) => markOf('pause', `pause n${i}`, i * 300, i % 2 === 0 ? null : i * 300 + 5_000)),
+    marks: Array.from({ length: 100 }, (_, i) => eventOf('pause', `pause n${i}`, i * 300, i % 2 === 0 ? null : i * 300 + 5_000)),
   },
 };
 
@@ -200,7 +200,7 @@ export function stepOf(
   return { step, kind, title: `${kind} of ${step}`, status: 'done', began_ms, ended_ms, detail: '', ...more };
 }
 
-export function markOf(kind: string, text: string, at_ms: number, until_ms: number | null = null): Mark {
+export function eventOf(kind: string, text: string, at_ms: number, until_ms: number | null = null): RunEvent {
   return { kind, text, nodes: ['n6'], at_ms, until_ms };
 }
 

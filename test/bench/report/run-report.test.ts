@@ -10,7 +10,7 @@ import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
 import { parityStepsTable } from '../../../src/bench/report/tables/parity-table.ts';
 import { splitTable } from '../../../src/bench/report/tables/table.ts';
 import { toCsv } from '../../../src/lib/csv.ts';
-import { lookOf, makeBenchRun, makeRun, makeStale, markOf, quorumSweep, RUNS, type Story, singleLoad, stepOf } from './run-fixture.ts';
+import { eventOf, lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, type Story, singleLoad, stepOf } from './run-fixture.ts';
 
 const htmlOf = (input: ReportInput): string => reportHtml(documentOf(input), input, new Map());
 const pageOf = (story: Story): string => htmlOf(makeRun(story).input);
@@ -54,7 +54,7 @@ describe('the page', () => {
       why: EVIL,
       sweeps: [singleLoad(EVIL)],
       staleReads: [makeStale({ name: EVIL }).stale],
-      marks: [markOf(EVIL, EVIL, 1, 2)],
+      marks: [eventOf(EVIL, EVIL, 1, 2)],
       steps: [stepOf(EVIL, EVIL, 0, 1, { title: EVIL, detail: EVIL, status: 'failed' })],
       parity: [lookOf(EVIL, 'looked', 1, [{ node: EVIL, status: 'mismatch', stale: 1, keys: [EVIL] }])],
       expectations: [{ step: EVIL, threshold: EVIL, got: EVIL, is_met: false }],
@@ -160,7 +160,7 @@ test('the download link holds the result', () => {
 
 test('a sweep with actions has its chart and its timelines, and a title that holds for all rows', () => {
   const sweeps = [quorumSweep({ parameter: 'rate', values: ['10', '20'], each: (rate) => ({ rate: Number(rate), readShare: 0.5 }) })];
-  const marks = makeRun({ sweeps }).result.sweeps[0]!.results.map((row) => markOf('heal', 'heal all', row.began_ms + 2000));
+  const marks = makeRun({ sweeps }).result.sweeps[0]!.results.map((row) => eventOf('heal', 'heal all', row.began_ms + 2000));
   const { input } = makeRun({ sweeps, marks });
   expect(
     chartsOf(documentOf(input))

@@ -6,7 +6,7 @@
  * The indented lines below it are its events, each with its time in ms. With `busy`, other programs have kept the machine busy.
  */
 import { z } from 'zod';
-import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunEvent, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
@@ -34,7 +34,7 @@ function samplesOf(writes: string, template: Sample): Sample[] {
 }
 
 /** An action takes 150 ms, or 5 s with the word `slowly`. `isOld` leaves out when it began, as older versions did. */
-function markOf(line: string, beganMs: number, isOld: boolean): Mark {
+function eventOf(line: string, beganMs: number, isOld: boolean): RunEvent {
   const [time, ...words] = line.trim().split(' ');
   const [kind = '', operand = ''] = words;
   const atMs = beganMs + Number(time);
@@ -47,8 +47,8 @@ function markOf(line: string, beganMs: number, isOld: boolean): Mark {
   return { kind, text: words.join(' '), nodes: operand.split(','), ...operands, ...times, ...(isOld ? {} : { began_ms: atMs }) };
 }
 
-function marksOf(lines: readonly string[], beganMs: number, isOld: boolean): Mark[] {
-  const marks = lines.map((line) => markOf(line, beganMs, isOld));
+function marksOf(lines: readonly string[], beganMs: number, isOld: boolean): RunEvent[] {
+  const marks = lines.map((line) => eventOf(line, beganMs, isOld));
   return marks.map((mark, index) => {
     const repairs = marks.slice(index).filter(({ kind }) => kind === 'restart' || kind === 'resume');
     const repair = repairs.find(({ nodes }) => ['all', `${mark.nodes}`].includes(`${nodes}`));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { RunEvent } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { analyseSweep } from '../../../src/bench/report/sweep-analysis.ts';
 import { fitTable, headingLines, type Table, tableOf } from '../../../src/bench/report/tables/table.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';
@@ -31,7 +31,7 @@ test('how long no write succeeded is a column where something was broken meanwhi
     override: ({ quorum }) => (quorum === 5 ? { gap: { ms: 4980.7, at_ms: 90, is_over: false } } : {}),
   });
   const [, last] = result.results;
-  const kill = (at_ms: number): Mark => ({ kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms, until_ms: at_ms + 10 });
+  const kill = (at_ms: number): RunEvent => ({ kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms, until_ms: at_ms + 10 });
   const during = benchTable(result, [kill(last!.began_ms + 1)]);
   expect([cell(during, 0, 'write outage'), cell(during, 1, 'write outage')]).toEqual(['-', 'to the end']);
   expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('write outage');

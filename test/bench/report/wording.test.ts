@@ -1,7 +1,7 @@
 /** No decision of a report may depend on kvctl's own sentences: with other words in them, a run gives the same report with those words. */
 import { expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunEvent, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
@@ -9,7 +9,7 @@ import { CAVEATS } from './every-caveat.ts';
 import { makeBenchRun, makeRun, quorumSweep, singleLoad } from './run-fixture.ts';
 
 const lasting = { at_ms: 0, until_ms: 1e9 };
-const MARKS: Readonly<Record<string, Mark>> = {
+const MARKS: Readonly<Record<string, RunEvent>> = {
   'a slow disk': { kind: 'slow-disk', text: 'slow-disk n3 by 300 ms', by: '300', nodes: ['n3'], ...lasting },
   'one partition': { kind: 'partition', text: 'partition n1', groups: ['n1'], nodes: ['n1'], ...lasting },
   'several groups': { kind: 'partition', text: 'partition n1 | n2', groups: ['n1', 'n2'], nodes: ['n1'], ...lasting },

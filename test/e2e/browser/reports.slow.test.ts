@@ -20,11 +20,11 @@ import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
 import {
+  eventOf,
   makeBenchRun,
   makeDurabilityDocument,
   makeRun,
   makeStale,
-  markOf,
   quorumSweep,
   RUNS,
   singleLoad,
@@ -148,7 +148,7 @@ test('a window of 1280 px cuts off no table of a scenario whose loads differ in 
 
 test('a window of 1280 × 800 px shows the headline, the verdict, the first chart and its table of a scenario with faults', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
-  const { input, result } = makeRun({ sweeps: [quorumSweep()], marks: [markOf('kill', 'kill n6', 700, 3000)] });
+  const { input, result } = makeRun({ sweeps: [quorumSweep()], marks: [eventOf('kill', 'kill n6', 700, 3000)] });
   const { charts, forPhones = [], html } = pageOf({ ...input, result: { ...result, metrics: ['mean', 'failed'] } }, '');
   await using tab = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   await tab.setContent(html(await picturesOf([...charts, ...forPhones])));

@@ -1,10 +1,10 @@
 /**
  * A follower that was down, paused or cut off has a large lag, which says nothing about the followers that work. So its greatest lag gets
- * the field `away`, from the marks of the run.
+ * the field `away`, from the events of the run.
  */
 import { hasEffect, leavesDown } from '../../../cluster/model/action.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { BenchResult, Mark, Row, RunResult } from '../schemas/result-schema.ts';
+import type { BenchResult, Row, RunEvent, RunResult } from '../schemas/result-schema.ts';
 import type { PeakLag } from './lag.ts';
 
 /** A part of the run with one leader. */
@@ -15,9 +15,9 @@ interface LeaderPeriod {
 }
 
 /** Adds `away` if a fault kept the follower from the leader at some time of the period. */
-export function withAwayReason(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
-  // A mark with an `until_ms` is a fault that lasted from `at_ms` until then.
-  const faults = marks.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
+export function withAwayReason(peak: PeakLag, events: readonly RunEvent[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
+  // An event with an `until_ms` is a fault that lasted from `at_ms` until then.
+  const faults = events.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
   const atFollower = faults.filter(({ nodes }) => nodes.includes(peak.node));
   if (atFollower.some(leavesDown)) return { ...peak, away: 'down' };
   if (atFollower.some((fault) => hasEffect(fault, 'pauses'))) return { ...peak, away: 'paused' };
@@ -33,7 +33,7 @@ export function addAwayFollowers(result: RunResult): RunResult {
     const downAtStart = row.conditions.down?.split(/, | and /) ?? [];
     const lag = row.lag.map((peak): PeakLag => {
       const withFaults = withAwayReason(peak, result.marks, period);
-      // The condition `down` also lists paused nodes, so a pause that the marks show is the more exact reason.
+      // The condition `down` also lists paused nodes, so a pause that the events show is the more exact reason.
       if (withFaults.away === 'paused') return withFaults;
       return downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : withFaults;
     });
@@ -42,8 +42,8 @@ export function addAwayFollowers(result: RunResult): RunResult {
   return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => addAwayToRow(row, sweep)) })) };
 }
 
-/** Returns true if the mark is a partition between these two nodes. */
-export function separates({ kind, nodes, groups = [] }: Mark, node: string, leader: string): boolean {
+/** Returns true if the event is a partition between these two nodes. */
+export function separates({ kind, nodes, groups = [] }: RunEvent, node: string, leader: string): boolean {
   if (kind !== 'partition') return false;
   // A partition with a single group separates its `nodes` from all others.
   if (groups.length < 2) return nodes.includes(node) !== nodes.includes(leader);

@@ -2,7 +2,7 @@
  * Records the conditions of a row (../conditions.ts) as texts, from its workload, its cluster and its faults. Reports compare these texts,
  * so equal conditions must get equal texts, whatever their source is.
  */
-import { type Action, describeAction, type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
+import { type Action, describeAction, type EventKind, TRAITS } from '../../../cluster/model/action.ts';
 import { describeFaults, lossInForce, type SettingsInForce } from '../../../cluster/model/settings-in-force.ts';
 import { formatDelaysByNode, recordedDelays } from '../../../lib/delay-plan.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
@@ -10,7 +10,7 @@ import { compareNodeIds } from '../../../lib/node-order.ts';
 import { list } from '../../../lib/text.ts';
 import { describeStore } from '../../../store/api/store.ts';
 import { CHANGING, type Conditions } from '../conditions.ts';
-import type { BenchCluster, Mark, Workload } from '../schemas/result-schema.ts';
+import type { BenchCluster, RunEvent, Workload } from '../schemas/result-schema.ts';
 import { downNodes, faultsAt } from '../timeline.ts';
 
 export function workloadConditions(workload: Workload): Conditions {
@@ -61,10 +61,10 @@ export function delayCondition(recorded: string): string {
 }
 
 /** Returns the faults that the run had injected, and not undone, at this time. */
-export function injectedFaults(marks: readonly Mark[], atMs: number): Conditions {
-  const faults = faultsAt(marks, atMs);
+export function injectedFaults(events: readonly RunEvent[], atMs: number): Conditions {
+  const faults = faultsAt(events, atMs);
   // `isSilent` marks the faults that stop a node, such as a kill or a pause. They are listed under `down` instead.
-  const others = faults.filter(({ kind }) => !TRAITS[kind as MarkKind]?.isSilent).map(({ text }) => text);
+  const others = faults.filter(({ kind }) => !TRAITS[kind as EventKind]?.isSilent).map(({ text }) => text);
   return { down: downCondition(downNodes(faults)), faults: [...new Set(others)].join(', ') || null };
 }
 

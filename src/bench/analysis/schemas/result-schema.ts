@@ -217,7 +217,8 @@ export type LossTotal = NonNullable<RunResult['lost_writes']>;
 export type LoadLosses = NonNullable<Row['lost_writes']>;
 export type LossCount = LoadLosses['own'];
 /** An event on the timeline of the run: an action or a failover. */
-export type Mark = RunResult['marks'][number];
+/** An action, a fault or a failover of a run. The stored name is `marks`, but a mark is a sign beside a value, such as `?`. */
+export type RunEvent = RunResult['marks'][number];
 /** One comparison of the replicas, which is one column of the parity table. */
 export type ParityColumn = RunResult['parity'][number];
 export type ExpectationResult = RunResult['expectations'][number];

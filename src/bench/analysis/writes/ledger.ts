@@ -14,7 +14,7 @@
 import { compareDumpedVersions, isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { PromotionSnapshot } from '../../../store/api/api.ts';
-import type { Contradiction, Mark } from '../schemas/result-schema.ts';
+import type { Contradiction, RunEvent } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import type { Fates, LedgerEntry, LedgerWrite, StepTally, Version } from './entry.ts';
 import { LeaderHistory, threatTo } from './leader-history.ts';
@@ -97,7 +97,7 @@ export class WriteLedger {
   }
 
   /**
-   * Enters acknowledged writes. Call it before `addMark` for the changes of the leader during these writes.
+   * Enters acknowledged writes. Call it before `addEvent` for the changes of the leader during these writes.
    * @param writes in the order of their acknowledgements
    */
   add(writes: readonly LedgerWrite[], step: StepTally): LedgerEntry[] {
@@ -123,8 +123,8 @@ export class WriteLedger {
     return (this.#deletedMs.get(key) ?? Number.NEGATIVE_INFINITY) >= acknowledgedMs;
   }
 
-  addMark(mark: Mark, step: StepTally): void {
-    if (this.history.add(mark, step)) this.addThreat(step);
+  addEvent(event: RunEvent, step: StepTally): void {
+    if (this.history.add(event, step)) this.addThreat(step);
   }
 
   /** Records that this step may have lost a write, so that `needsReading` becomes true. */
@@ -287,7 +287,7 @@ export class WriteLedger {
     const change = entry.fate === 'kept' ? changes[this.#lastFinalReading.changeCount] : threatTo(entry, changes);
     if (change === undefined) return entry.step;
     // A step that writes to a leader which an earlier step has replaced loses that write itself.
-    const isOfReplacedLeader = entry.fate === 'open' && change.mark.at_ms < entry.sentMs;
+    const isOfReplacedLeader = entry.fate === 'open' && change.event.at_ms < entry.sentMs;
     return isOfReplacedLeader ? entry.step : change.step;
   }
 

@@ -4,7 +4,7 @@
 import { isFault, mayLoseWrites } from '../../../cluster/model/action.ts';
 import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import { count } from '../../../lib/text.ts';
-import type { Contradiction, LossTotal, Mark, RowValues } from '../schemas/result-schema.ts';
+import type { Contradiction, LossTotal, RowValues, RunEvent } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import { type Finding, lostWrites, runFinding, wholeStep } from '../verdict/finding.ts';
 import type { StepTally, Version } from './entry.ts';
@@ -21,8 +21,8 @@ export interface Audit {
   readonly lossPeriods: readonly LossPeriod[];
   /** The steps of the clusters that have ended with a leader that kvctl could read. Nothing can lose their writes any more. */
   readonly settledSteps: ReadonlySet<StepTally>;
-  /** The failovers between two steps. They are not among the marks of the run. */
-  readonly takeovers: readonly Mark[];
+  /** The failovers between two steps. They are not among the events of the run. */
+  readonly takeovers: readonly RunEvent[];
   /** For each `get` step that missed an acknowledged write, by its name: why it did. */
   readonly contradictions: ReadonlyMap<string, Contradiction>;
 }
@@ -32,16 +32,17 @@ export type RowLosses = Pick<RowValues, 'lost' | 'lost_unprotected' | 'lost_writ
 
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
 
-export function totalLosses(audit: Audit, marks: readonly Mark[]): LossTotal {
+export function totalLosses(audit: Audit, events: readonly RunEvent[]): LossTotal {
   const { steps, isDisturbed, lossPeriods, takeovers } = audit;
   // True if a fault was in force at some time between the last sighting of a lost write and the change of the leader that lost it.
-  const precedesLoss = (mark: Mark): boolean => {
-    const endMs = mark.until_ms ?? mark.at_ms;
-    return lossPeriods.some(({ fromMs, toMs }) => endMs >= fromMs && beginningOf(mark) <= toMs);
+  const precedesLoss = (event: RunEvent): boolean => {
+    const endMs = event.until_ms ?? event.at_ms;
+    return lossPeriods.some(({ fromMs, toMs }) => endMs >= fromMs && beginningOf(event) <= toMs);
   };
   const lost = totalOf(steps, 'lost');
   const unreplicated = totalOf(steps, 'unreplicated');
-  const faults = lost === 0 ? [] : [...marks, ...takeovers].filter((mark) => (isFault(mark) || mayLoseWrites(mark)) && precedesLoss(mark));
+  const faults =
+    lost === 0 ? [] : [...events, ...takeovers].filter((event) => (isFault(event) || mayLoseWrites(event)) && precedesLoss(event));
   return {
     acknowledged: steps.reduce((sum, step) => sum + step.acknowledged, 0),
     lost,

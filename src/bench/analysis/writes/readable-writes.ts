@@ -30,7 +30,7 @@ export interface EarlierWrites {
 /** Call it before the ledger gets the writes and the marks of the load, which began at `beganMs`. */
 export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const { atMs: readMs = Number.NEGATIVE_INFINITY, proof } = ledger.lastRead ?? {};
-  const lastSuccessionMs = ledger.history.successions.at(-1)?.mark.at_ms ?? Number.NEGATIVE_INFINITY;
+  const lastSuccessionMs = ledger.history.successions.at(-1)?.event.at_ms ?? Number.NEGATIVE_INFINITY;
   const present: LedgerEntry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
@@ -66,14 +66,14 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
   const { history } = ledger;
   const entries = [...earlier.present, ...own];
   if (proof === null) return [...earlier.doubtful, ...entries.map((entry) => toAcknowledgedWrite(ledger, entry, beganMs))];
-  const changes = history.successions.filter(({ mark }) => beginningOf(mark) >= beganMs);
-  const changesMs = changes.map(({ mark }) => beginningOf(mark));
+  const changes = history.successions.filter(({ event }) => beginningOf(event) >= beganMs);
+  const changesMs = changes.map(({ event }) => beginningOf(event));
   // True if even a write that waited for a quorum is lost, as when all nodes restart without their data. Protection then proves nothing.
   const isPromiseBroken = entries.some((entry) => entry.quorum !== 'none' && proof.isLost(entry));
   const lossOf = (entry: LedgerEntry, isEarlier: boolean): AcknowledgedWrite['loss'] => {
     const threat = threatTo(entry, changes);
     if (threat === undefined) return undefined;
-    const threatMs = beginningOf(threat.mark);
+    const threatMs = beginningOf(threat.event);
     const fromMs = threatMs - beganMs;
     if (proof.isLost(entry)) {
       // After two successions, it is unknown which of them has lost the write.

@@ -4,12 +4,12 @@
  * A timeline has one or several *periods*: the loads, or the whole run. Each period has up to four *strips*, which are plots below each
  * other. Strips of one kind have the same scales in all periods. A failed request has no latency, so it is a cross above its strip.
  */
-import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
+import { type EventKind, TRAITS } from '../../../cluster/model/action.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import { formatMs } from '../../../lib/units.ts';
 import { type LagSample, peakLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
-import type { Mark } from '../../analysis/schemas/result-schema.ts';
+import type { RunEvent } from '../../analysis/schemas/result-schema.ts';
 import { lagText, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 import { type Caption, type Chart, type ChartSpec, COLOR, FONT_SIZE, LINE_HEIGHT, stackedChart, TEXT, widthOf } from './chart.ts';
@@ -29,7 +29,7 @@ export interface Period {
   readonly strips: readonly { readonly name: StripName; readonly heading: string }[];
   readonly requests: readonly TimedRequest[];
   readonly lag: readonly LagSample[];
-  readonly events: readonly Mark[];
+  readonly events: readonly RunEvent[];
   /** The loads and the steps that ran. */
   readonly parts: readonly { readonly fromMs: number; readonly toMs: number; readonly label: string }[];
   /** The order of the nodes decides their colours. */
@@ -308,9 +308,9 @@ function unobserved(samples: readonly LagSample[], pieces: readonly (readonly La
   return gaps;
 }
 
-function eventColor({ kind }: Mark): string {
+function eventColor({ kind }: RunEvent): string {
   // Runs of other versions may have other kinds.
-  return TRAITS[kind as MarkKind]?.tint ?? COLORS.quiet;
+  return TRAITS[kind as EventKind]?.tint ?? COLORS.quiet;
 }
 
 /** Draws a line at each event, and shades the time for which a fault lasts. */

@@ -6,7 +6,7 @@
 
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { hadIntactQuorum } from '../../analysis/intact-quorum.ts';
-import type { Mark } from '../../analysis/schemas/result-schema.ts';
+import type { RunEvent } from '../../analysis/schemas/result-schema.ts';
 import { msRange } from '../format.ts';
 import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
 import { marksInLoad } from '../loads/load-measurements.ts';
@@ -27,9 +27,9 @@ interface ShownOutage {
 }
 
 /** Returns for each step a sentence about its outages that did not end, and one about those that did. A matrix gets only one. */
-export function explainOutages(loads: readonly LabelledLoad[], marks: readonly Mark[]): string[] {
+export function explainOutages(loads: readonly LabelledLoad[], events: readonly RunEvent[]): string[] {
   return [...Map.groupBy(loads, ({ step }) => step)].flatMap(([step, loadsOfStep]) => {
-    const outages = findOutages(loadsOfStep, marks);
+    const outages = findOutages(loadsOfStep, events);
     const unended = outages.filter(({ hasEnded }) => !hasEnded);
     const ended = outages.filter(({ hasEnded }) => hasEnded);
     const clauses: string[] = [];
@@ -43,12 +43,12 @@ export function explainOutages(loads: readonly LabelledLoad[], marks: readonly M
   });
 }
 
-function findOutages(loads: readonly LabelledLoad[], marks: readonly Mark[]): ShownOutage[] {
+function findOutages(loads: readonly LabelledLoad[], events: readonly RunEvent[]): ShownOutage[] {
   return loads.flatMap((load) =>
     (load.timeline?.outages ?? []).map((outage) => {
       const phase = load.timeline?.phases[outage.began_in];
       // What has made the length unreliable, such as a busy machine, may be the whole cause of a stall.
-      const isUnexplained = marksInLoad('gap', load).isUnreliable && hadIntactQuorum(load, outage, marks);
+      const isUnexplained = marksInLoad('gap', load).isUnreliable && hadIntactQuorum(load, outage, events);
       const when = phase?.events.length && !isUnexplained ? `after "${eventsText(phase)}"` : '';
       return { load, ms: outage.ms, hasEnded: outage.ended_in !== null, when };
     }),

@@ -10,7 +10,7 @@ import type { RunInput } from '../input.ts';
 import { timeChart } from '../loads/timelines.ts';
 import { TIME_TERMS } from '../method.ts';
 import { mismatchTable } from '../tables/parity-table.ts';
-import { everyFaultTable, faultsTable, localReadsText, marksBlocks, operationsTable } from '../tables/run-tables.ts';
+import { eventBlocks, everyFaultTable, faultsTable, localReadsText, operationsTable } from '../tables/run-tables.ts';
 import { verdictLine } from '../verdict.ts';
 import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
 
@@ -38,7 +38,7 @@ function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBo
     verdict: verdictLine(result),
     circumstances: clusterCircumstances(result),
     sections: [
-      { title: 'What was done to the cluster', level: 'reference', blocks: marksBlocks(result) },
+      { title: 'What was done to the cluster', level: 'reference', blocks: eventBlocks(result) },
       { title: 'Faults', level: 'detail', blocks: [tableBlock(everyFaultTable(chaos), 'Every fault, in the order of its time')] },
     ],
     method: TIME_TERMS,

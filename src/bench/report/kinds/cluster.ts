@@ -46,7 +46,7 @@ import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { explainLag } from '../tables/parity-table.ts';
 import { failoverTable, quorumLegend } from '../tables/quorum-tables.ts';
 import { distortionNotes } from '../tables/read-notes.ts';
-import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
+import { eventBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
@@ -145,7 +145,7 @@ function scenarioBody(input: RunInput): ReportBody {
       {
         title: hasFaults ? 'What was done to the cluster' : 'The run over time',
         level: 'reference',
-        blocks: [...(hasFaults ? [] : wholeRun), ...marksBlocks(result)],
+        blocks: [...(hasFaults ? [] : wholeRun), ...eventBlocks(result)],
       },
       { title: 'Phases of each load', level: 'detail', blocks: phases },
       ...sections,

@@ -4,17 +4,17 @@
  */
 
 import { list } from '../../../lib/text.ts';
-import type { Mark, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { RunEvent, RunResult } from '../../analysis/schemas/result-schema.ts';
 
 /** Returns the promotions that have gathered writes. Those that only restore the leader for the next row do not count. */
-export function gatheringsOf({ marks, steps }: Pick<RunResult, 'marks' | 'steps'>): Mark[] {
+export function gatheringsOf({ marks: events, steps }: Pick<RunResult, 'marks' | 'steps'>): RunEvent[] {
   const undoSteps = steps.filter(({ kind }) => kind === 'undo');
-  const isInUndo = ({ at_ms: atMs }: Mark): boolean =>
+  const isInUndo = ({ at_ms: atMs }: RunEvent): boolean =>
     undoSteps.some(({ began_ms: beganMs, ended_ms: endedMs }) => beganMs !== null && beganMs <= atMs && atMs <= (endedMs ?? atMs));
-  return marks.filter((mark) => mark.gathered_from !== undefined && !isInUndo(mark));
+  return events.filter((event) => event.gathered_from !== undefined && !isInUndo(event));
 }
 
 /** Returns a sentence without its period. */
-export function describeGathering({ nodes, gathered_from: sources = [] }: Mark): string {
+export function describeGathering({ nodes, gathered_from: sources = [] }: RunEvent): string {
   return `The new leader ${list(nodes)} first took writes from ${list(sources)}`;
 }

@@ -14,7 +14,7 @@ import {
   sharedConditions,
 } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
-import type { BenchResult, Mark, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, Parameter, Phase, RunEvent } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
 import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow } from '../sweep.ts';
@@ -39,23 +39,25 @@ export interface LabelledLoad extends Load {
 /** A line names at most this many loads. */
 const MAX_PLACES = 3;
 
-export function labelledLoads({ loads, sweeps, marks, steps }: Run): LabelledLoad[] {
-  const promotions = gatheringsOf({ marks, steps });
+export function labelledLoads({ loads, sweeps, marks: events, steps }: Run): LabelledLoad[] {
+  const promotions = gatheringsOf({ marks: events, steps });
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   return loads.map((load, index) => {
     const { sweep } = load;
     const row = firstRowOf(load);
     const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
-    const hasFault = marks.some((mark) => isFault(mark) && row.began_ms <= beginningOf(mark) && beginningOf(mark) <= load.lastRow.ended_ms);
+    const hasFault = events.some(
+      (event) => isFault(event) && row.began_ms <= beginningOf(event) && beginningOf(event) <= load.lastRow.ended_ms,
+    );
     const nextMs = loads[index + 1]?.rows[0].began_ms ?? Number.POSITIVE_INFINITY;
     const gatherings = promotions.filter(({ at_ms: atMs }) => row.began_ms <= atMs && atMs < nextMs).map(describeGathering);
     return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault, gatherings };
   });
 }
 
-/** A fault is a mark with an end, or a change of the leader. */
-export function isFault(mark: Mark): boolean {
-  return mark.until_ms !== null || hasEffect(mark, 'promotes');
+/** A fault is an event with an end, or a change of the leader. */
+export function isFault(event: RunEvent): boolean {
+  return event.until_ms !== null || hasEffect(event, 'promotes');
 }
 
 /** Returns true if the load had no planned action, and no other event. */

@@ -11,9 +11,9 @@ import type { Chart } from '../charts/chart.ts';
 import { MEAN } from '../charts/metric-plot.ts';
 import { signLegend } from '../charts/point.ts';
 import { type Period, type StripName, type TimedRequest, timeline } from '../charts/timeline.ts';
+import { eventsInOrder } from '../events-in-order.ts';
 import { lagWithNode, lostClause, staleText } from '../format.ts';
 import type { RawRequest, RunInput } from '../input.ts';
-import { marksInOrder } from '../marks-in-order.ts';
 import { markSigns, valueText, withMarks } from '../metric-text.ts';
 import { nameRows } from '../sweep.ts';
 import { gatheringLines, type LabelledLoad, labelledLoads, loadLabel, startNote, whereClause } from './labels.ts';
@@ -45,7 +45,7 @@ export function timeChart(result: Run, all: readonly RawRequest[]): Chart | null
     ],
     legend: legendOf(outcome.signs),
     timeTitle: 'time since the run began, s',
-    periods: [{ strips, requests, lag: [], events: marksInOrder(result.marks), parts: partsOf(result, loads), nodes: [] }],
+    periods: [{ strips, requests, lag: [], events: eventsInOrder(result.marks), parts: partsOf(result, loads), nodes: [] }],
   });
 }
 
@@ -124,7 +124,7 @@ function periodOf(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawReq
   const endedMs = Math.max(load.lastRow.ended_ms, ...load.after.map((step) => step.ended_ms ?? 0));
   const ofRows = load.rows.flatMap(({ row }) => byRow.get(row) ?? []);
   const requests = withLosses(ofRows, [load]).map((request) => ({ ...request, at_ms: request.at_ms - beganMs }));
-  const events = marksInOrder(result.marks)
+  const events = eventsInOrder(result.marks)
     .filter(({ at_ms: atMs }) => beganMs <= atMs && atMs < endedMs)
     .map((event) => ({ ...event, at_ms: event.at_ms - beganMs, until_ms: event.until_ms === null ? null : event.until_ms - beganMs }));
   const lag = lags?.get(load.name) ?? [];

@@ -13,7 +13,7 @@ import type {
   ChaosResult,
   Contradiction,
   ExpectationResult,
-  Mark,
+  RunEvent,
   RunResult,
   StalePoint,
   StaleReads,
@@ -21,9 +21,9 @@ import type {
 } from '../../analysis/schemas/result-schema.ts';
 import { stepOfError } from '../../analysis/verdict/failed-step.ts';
 import { type Block, tableBlock } from '../document.ts';
+import { eventsInOrder } from '../events-in-order.ts';
 import { numberText } from '../format.ts';
 import { gotText } from '../got.ts';
-import { marksInOrder } from '../marks-in-order.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable(run: Run): Table {
@@ -117,9 +117,9 @@ function tookSeconds({ began_ms, ended_ms }: StepResult): string | null {
 }
 
 /** Returns the table of the marks: the events on the timeline of the run, such as `kill n2`. */
-export function marksBlocks({ marks }: RunResult): Block[] {
-  const rows = marksInOrder(marks);
-  const columns: readonly ColumnDefinition<Mark>[] = [
+export function eventBlocks({ marks: events }: RunResult): Block[] {
+  const rows = eventsInOrder(events);
+  const columns: readonly ColumnDefinition<RunEvent>[] = [
     { heading: 'what', value: (row) => row.text },
     { heading: 'at', unit: 's', isNumber: true, value: (row) => seconds(row.at_ms) },
     { heading: 'until', unit: 's', isNumber: true, value: (row) => seconds(row.until_ms) },

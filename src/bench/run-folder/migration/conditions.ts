@@ -13,7 +13,7 @@ import {
   injectedFaults,
   workloadConditions,
 } from '../../analysis/rows/row-conditions.ts';
-import type { BenchResult, Mark, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, Row, RunEvent, RunResult } from '../../analysis/schemas/result-schema.ts';
 
 type OlderRow = Pick<Row, 'quorum' | 'delay' | 'value' | 'began_ms'>;
 type OlderSweep = Pick<BenchResult, 'sweep' | 'workload' | 'cluster' | 'seed'> & {
@@ -52,19 +52,19 @@ export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun)
  * user's own program, and `cluster_settings` are those that the run found on a running cluster. For a running cluster without them, all is
  * unknown.
  */
-function inferState(row: OlderRow, sweep: OlderSweep, { target, marks, cluster_settings: found, lab }: OlderRun): Conditions {
+function inferState(row: OlderRow, sweep: OlderSweep, { target, marks: events, cluster_settings: found, lab }: OlderRun): Conditions {
   if (lab !== undefined) return { program: lab.name };
   if (found !== undefined) return foundConditions(found);
   if (target === 'running') return {};
-  return { ...injectedFaults(marks, row.began_ms), loss: inferLoss(row, sweep, marks) };
+  return { ...injectedFaults(events, row.began_ms), loss: inferLoss(row, sweep, events) };
 }
 
 /**
  * Returns the packet loss. A sweep recorded only the greatest loss of any follower in its first row. So the loss is unknown if it changed
  * during a split load, whose parameter is `from`, or if a step set it for single nodes, as in "loss of n2".
  */
-function inferLoss({ value }: OlderRow, { sweep: { parameter }, cluster }: OlderSweep, marks: readonly Mark[]): Conditions['loss'] {
-  const changes = marks.filter(({ kind, text }) => kind === 'network' && text.includes('loss'));
+function inferLoss({ value }: OlderRow, { sweep: { parameter }, cluster }: OlderSweep, events: readonly RunEvent[]): Conditions['loss'] {
+  const changes = events.filter(({ kind, text }) => kind === 'network' && text.includes('loss'));
   if (parameter === 'from' && changes.length > 0) return undefined;
   const loss = parameter === 'loss' ? Number(value) : cluster.loss;
   if (loss === 0) return null;

@@ -11,7 +11,7 @@ import { withQuorumsInForce } from '../../analysis/quorums/quorum-in-force.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import { judgeRow } from '../../analysis/rows/row-reliability.ts';
 import { followersOf, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
-import type { BenchResult, LoadFacts, Mark, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, LoadFacts, RunEvent, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { migrateDatabase, migrateTradeoffs } from './advice.ts';
 import { inferConditions } from './conditions.ts';
 import type { StoredRow, StoredRun, StoredSweep } from './format-3.ts';
@@ -37,8 +37,8 @@ export function migrateSummary(summary: StoredRun, spec: unknown = null): RunRes
   const comparesEngines = stored.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
   const durability = migrateDurability(stored.durability, spec);
   const migrated = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
-  const datedMarks = marksWithBeginnings(migrated, actions);
-  return { ...migrated, marks: datedMarks.map(withOperands) };
+  const datedEvents = eventsWithBeginnings(migrated, actions);
+  return { ...migrated, marks: datedEvents.map(withOperands) };
 }
 
 /** Older releases stored the first quorum of a load in all its requests, even if the scenario changed it meanwhile. */
@@ -48,12 +48,12 @@ export function migrateSamples<Each extends Sample>(
 ): ReadonlyMap<string, readonly Each[]> {
   const migrated = new Map(samples);
   for (const { rows } of withLoads(result).loads) {
-    const marksOfLoad = result.marks.filter((mark) => mark.at_ms >= rows[0].began_ms);
+    const eventsOfLoad = result.marks.filter((event) => event.at_ms >= rows[0].began_ms);
     for (const { row, began_ms: beganMs } of rows) {
       // A change in an earlier segment of a split load is in force from the beginning of this row.
-      const marks = marksOfLoad.map((mark) => ({ ...mark, at_ms: Math.max(mark.at_ms, beganMs) }));
+      const events = eventsOfLoad.map((event) => ({ ...event, at_ms: Math.max(event.at_ms, beganMs) }));
       const ofRow = samples.get(row);
-      if (ofRow !== undefined) migrated.set(row, withQuorumsInForce(ofRow, beganMs, marks));
+      if (ofRow !== undefined) migrated.set(row, withQuorumsInForce(ofRow, beganMs, events));
     }
   }
   return migrated;
@@ -106,23 +106,23 @@ function inferLoad(name: string, row: StoredRow, { parity }: StoredRun, actions:
 }
 
 /** Older releases recorded only when an action had finished. Their plan says when it began. */
-function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[] {
-  // Maps the time at which an action finished to the time at which it began. All marks of one action have that end as their `at_ms`.
+function eventsWithBeginnings(result: RunResult, actions: PlannedActions): RunEvent[] {
+  // Maps the time at which an action finished to the time at which it began. All events of one action have that end as their `at_ms`.
   const beginnings = new Map<number, number>();
   for (const { name, rows } of withLoads(result).loads) {
     const endedMs = result.steps.find(({ step }) => step === name)?.ended_ms ?? 0;
     for (const { atMs, action } of actions.get(name) ?? []) {
       const beganMs = rows[0].began_ms + atMs;
-      // The mark of an action is the first one of its kind and nodes that lies between its planned beginning and the end of the step.
-      // A mark that already belongs to another action is skipped.
-      const undated = result.marks.filter((mark) => mark.at_ms >= beganMs && mark.at_ms <= endedMs && !beginnings.has(mark.at_ms));
-      const markOfAction = undated.find(({ kind, text }) => kind === action.kind && text.includes(action.nodes));
-      if (markOfAction !== undefined) beginnings.set(markOfAction.at_ms, beganMs);
+      // The event of an action is the first one of its kind and nodes that lies between its planned beginning and the end of the step.
+      // An event that already belongs to another action is skipped.
+      const undated = result.marks.filter((event) => event.at_ms >= beganMs && event.at_ms <= endedMs && !beginnings.has(event.at_ms));
+      const eventOfAction = undated.find(({ kind, text }) => kind === action.kind && text.includes(action.nodes));
+      if (eventOfAction !== undefined) beginnings.set(eventOfAction.at_ms, beganMs);
     }
   }
-  return result.marks.map((mark) => {
-    const beganMs = mark.began_ms ?? beginnings.get(mark.at_ms);
-    return beganMs === undefined ? mark : { ...mark, began_ms: beganMs };
+  return result.marks.map((event) => {
+    const beganMs = event.began_ms ?? beginnings.get(event.at_ms);
+    return beganMs === undefined ? event : { ...event, began_ms: beganMs };
   });
 }
 
@@ -146,14 +146,14 @@ function parseCaveat(text: string): Caveat {
   return { code: 'late_fault', action, late_ms: Number(time) * (unit === 's' ? 1000 : 1) };
 }
 
-/** Older releases stored only the text of an action, such as `quorum 3 → 1`. Fields that the mark has already are kept. */
-function withOperands(mark: Mark): Mark {
-  const { kind, text } = mark;
+/** Older releases stored only the text of an action, such as `quorum 3 → 1`. Fields that the event has already are kept. */
+function withOperands(event: RunEvent): RunEvent {
+  const { kind, text } = event;
   const [, quorum] = /^quorum (?:\d+ → )?(\d+)/.exec(text) ?? [];
-  if (quorum !== undefined) return { quorum: Number(quorum), ...mark };
-  if (kind === 'partition') return { groups: text.replace(/^partition /, '').split(' | '), ...mark };
-  if (kind !== 'slow-disk') return mark;
+  if (quorum !== undefined) return { quorum: Number(quorum), ...event };
+  if (kind === 'partition') return { groups: text.replace(/^partition /, '').split(' | '), ...event };
+  if (kind !== 'slow-disk') return event;
 
   const slowdown = text.split(' by ').at(-1) ?? '';
-  return { by: slowdown.replace(/ ms$/, ''), ...mark };
+  return { by: slowdown.replace(/ ms$/, ''), ...event };
 }

@@ -18,7 +18,7 @@ export const FORMAT_5 = 5;
 const findLateFirstEntry: FindLateCrash = (load, run) => {
   const { began_ms: fromMs = null, ended_ms: toMs = null } = load.after[0] ?? {};
   if (fromMs === null || toMs === null) return undefined;
-  const fault = run.marks.find((mark) => isBetween(mark, fromMs, toMs) && takesLeaderAway(mark, load));
+  const fault = run.marks.find((event) => isBetween(event, fromMs, toMs) && takesLeaderAway(event, load));
   if (fault === undefined || !couldLoseWrites(load, run)) return undefined;
   // A restart is done only when its node runs again. If the time of its stop is unknown, that was its beginning at the earliest.
   const effectMs = hasEffect(fault, 'starts') ? (fault.stopped_ms ?? fromMs) : fault.at_ms;

@@ -1,4 +1,4 @@
-/** Sets the quorum and the network before a step that writes. These changes are no events of the run, and so get no marks. */
+/** Sets the quorum and the network before a step that writes. These changes are no events of the run. */
 import type { Action } from '../../../cluster/model/action.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DataStep, MeasureStep, StaleStep } from '../../plan/plan.ts';

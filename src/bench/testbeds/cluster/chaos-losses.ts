@@ -46,8 +46,8 @@ export class ChaosAudit {
     const entries = ledger.add(acknowledgedWrites(outcomes, originMs), tally);
     for (const { operation, outcome, key } of outcomes)
       if (operation === 'delete' && outcome !== 'fail') ledger.addDeleteAttempt(key, context.nowMs());
-    const marks = context.recorder.marks.list(context.nowMs());
-    for (const mark of marks.sort((a, b) => beginningOf(a) - beginningOf(b))) ledger.addMark(mark, tally);
+    const events = context.recorder.events.list(context.nowMs());
+    for (const event of events.sort((a, b) => beginningOf(a) - beginningOf(b))) ledger.addEvent(event, tally);
     if (this.#hasSnapshots) for (const snapshot of await collectSnapshots(context)) ledger.addSnapshot(snapshot);
     const reading = (await hasFinalLeader(context, ledger)) ? await readLeader(context, ledger, true) : null;
     const proof = ledger.judge(reading);

@@ -114,7 +114,7 @@ function expectParity({ recorder }: StepContext, { step }: ChaosStep, parity: Pa
 function watchTakeovers({ control, recorder, nowMs }: StepContext, history: HistoryFile, watching: AbortSignal): void {
   control.leadership.watch(watching, ({ id }) => {
     history.mark('takeover', id);
-    recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, nowMs());
+    recorder.events.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, nowMs());
   });
 }
 
@@ -135,7 +135,7 @@ function createNemesis(context: StepContext, step: ChaosStep, history: HistoryFi
       // The text begins with the kind, as in `kill n2`. The history stores the two parts separately.
       const operands = text.slice(action.kind.length + 1);
       history.mark(action.kind, operands);
-      recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, context.nowMs());
+      recorder.events.add({ kind: action.kind, text, nodes, pairs, action }, context.nowMs());
       context.progress({ phase: 'acting', text });
     },
   });

@@ -73,7 +73,7 @@ export async function connectToLeader(
   const onChange = async (leader: NodeAddress, isFailover: boolean) => {
     const { id } = leader;
     leaders.push(id);
-    if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
+    if (isFailover) recorder.events.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
     target.moveTo(await cluster.connector.toLeader(leader, currentSettings(false)), id);
   };
   control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);

@@ -39,7 +39,7 @@ export function measureFollowers({ cluster, recorder, nowMs }: StepContext, obse
   // For a real database, the trace has only estimates, and so proves no lag.
   const traced = tracedWrites(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
   // Events, such as a kill, divide the load into phases. `thinLag` drops samples of a long load, and keeps the peak of each phase.
-  const startsMs = eventTimes(recorder.marks.list(nowMs()), load.beganMs);
+  const startsMs = eventTimes(recorder.events.list(nowMs()), load.beganMs);
   const polls = observer.polls(activeMsOf(load));
   const pollMs = Math.max(observer.longestIntervalMs, Math.round(unobservedMs ?? 0));
   const coversLoad = traced.coversLoad && unobservedMs === null;

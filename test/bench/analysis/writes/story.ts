@@ -1,7 +1,7 @@
 /** Tells a ledger a story in words. */
 
 import type { AcknowledgedWrite } from '../../../../src/bench/analysis/followers/staleness.ts';
-import type { Mark } from '../../../../src/bench/analysis/schemas/result-schema.ts';
+import type { RunEvent } from '../../../../src/bench/analysis/schemas/result-schema.ts';
 import { type LedgerEntry, type LedgerWrite, StepTally } from '../../../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../../../src/bench/analysis/writes/ledger.ts';
 import type { LossProof } from '../../../../src/bench/analysis/writes/loss-proof.ts';
@@ -32,7 +32,7 @@ const WRITES: Readonly<Record<string, Partial<LedgerWrite>>> = {
  */
 export class Story {
   readonly ledger: WriteLedger;
-  readonly marks: Mark[] = [];
+  readonly marks: RunEvent[] = [];
   readonly #steps = [new StepTally('first')];
   #load: { readonly beganMs: number; readonly earlier: EarlierWrites; readonly own: LedgerEntry[] };
   #proof: LossProof | null = null;
@@ -91,7 +91,7 @@ export class Story {
     } else {
       const mark = { kind: verb, text: verb, nodes: [ledger.history.leader], began_ms: atMs, at_ms: atMs, until_ms: null };
       const successor = { kind: 'promote', nodes: [`n${this.marks.length + 2}`] };
-      const details: Record<string, Partial<Mark>> = {
+      const details: Record<string, Partial<RunEvent>> = {
         promote: successor,
         force: { ...successor, is_forced: true },
         restart: { at_ms: Number(first || atMs) },
@@ -99,7 +99,7 @@ export class Story {
         partition: { until_ms: Number(first) },
       };
       this.marks.push({ ...mark, ...details[verb] });
-      ledger.addMark(this.marks.at(-1) as Mark, step);
+      ledger.addEvent(this.marks.at(-1) as RunEvent, step);
     }
   }
 }

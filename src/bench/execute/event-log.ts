@@ -1,20 +1,20 @@
 /**
- * Records the marks of a run: its actions and faults with their times. A mark is an instant, such as a promotion, or a period, such as the
- * time from `kill n2` to `restart n2`. Reports draw the marks on their timelines, and divide a load into phases at them.
+ * Records the events of a run: its actions and faults with their times. An event is an instant, such as a promotion, or a period, such as the
+ * time from `kill n2` to `restart n2`. Reports draw the events on their timelines, and divide a load into phases at them.
  *
  * `TRAITS[kind].endedBy` lists the actions that undo a fault of this kind. A `one-way` partition cuts only one direction of a link.
  */
-import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { type Action, type EventKind, TRAITS } from '../../cluster/model/action.ts';
 import type { NodePair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Mark } from '../analysis/schemas/result-schema.ts';
+import type { RunEvent } from '../analysis/schemas/result-schema.ts';
 
-const PARTITION_KINDS: readonly MarkKind[] = ['partition', 'one-way'];
+const PARTITION_KINDS: readonly EventKind[] = ['partition', 'one-way'];
 
 /** An action on nodes, and the links that it cut or healed. */
-interface MarkedAction {
-  readonly kind: MarkKind;
+interface LoggedAction {
+  readonly kind: EventKind;
   readonly text: string;
   readonly nodes: readonly string[];
   readonly pairs?: readonly NodePair[];
@@ -25,7 +25,7 @@ interface MarkedAction {
 }
 
 /** What a report needs to know of an action besides its kind and its nodes. */
-type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced' | 'gathered_from' | 'quorum' | 'began_ms'>;
+type Operands = Pick<RunEvent, 'groups' | 'by' | 'is_forced' | 'gathered_from' | 'quorum' | 'began_ms'>;
 
 function operandsOf(action: Action | undefined): Operands {
   if (action?.kind === 'quorum') return { quorum: action.quorum };
@@ -37,7 +37,7 @@ function operandsOf(action: Action | undefined): Operands {
 
 /** One fault at one node. */
 interface NodeFault {
-  readonly kind: MarkKind;
+  readonly kind: EventKind;
   readonly text: string;
   readonly operands: Operands;
   readonly node: string;
@@ -48,12 +48,12 @@ interface NodeFault {
 }
 
 /** A fault lasts until an action undoes it at the same node, and a partition until the node has all its links back. */
-export class Marks {
+export class EventLog {
   readonly #faults: NodeFault[] = [];
-  readonly #instantMarks: Mark[] = [];
+  readonly #instants: RunEvent[] = [];
 
   /** Records when an action took effect. */
-  add(action: MarkedAction, atMs: Ms): void {
+  add(action: LoggedAction, atMs: Ms): void {
     const { kind, text, nodes, pairs = [] } = action;
     let operands = operandsOf(action.action);
     if (action.beganMs !== undefined) operands = { ...operands, began_ms: action.beganMs };
@@ -61,9 +61,9 @@ export class Marks {
     for (const fault of this.#faults) {
       if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
     }
-    // An action that nothing undoes, such as a promotion, marks an instant and not a period.
+    // An action that nothing undoes, such as a promotion, is an instant and not a period.
     if (TRAITS[kind].endedBy.length === 0) {
-      this.#instantMarks.push({ kind, text, nodes: [...nodes], ...operands, at_ms: atMs, until_ms: null });
+      this.#instants.push({ kind, text, nodes: [...nodes], ...operands, at_ms: atMs, until_ms: null });
       return;
     }
     for (const node of nodes) {
@@ -81,23 +81,23 @@ export class Marks {
   }
 
   /**
-   * Returns the marks up to `nowMs` in the order in which they began. Faults that still last then end at `nowMs`. Nodes whose faults began and ended
-   * together share a mark.
+   * Returns the events up to `nowMs` in the order in which they began. Faults that still last then end at `nowMs`. Nodes whose faults began and ended
+   * together share an event.
    */
-  list(nowMs: Ms): Mark[] {
-    const merged = new Map<string, Mark>();
+  list(nowMs: Ms): RunEvent[] {
+    const merged = new Map<string, RunEvent>();
     for (const { kind, text, operands, node, atMs, untilMs: endMs } of this.#faults) {
       const untilMs = Math.min(endMs ?? nowMs, nowMs);
       const key = `${kind} ${text} ${atMs} ${untilMs}`;
       const nodes = [...(merged.get(key)?.nodes ?? []), node];
       merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs });
     }
-    return [...this.#instantMarks, ...merged.values()].filter(({ at_ms: atMs }) => atMs <= nowMs).sort((a, b) => a.at_ms - b.at_ms);
+    return [...this.#instants, ...merged.values()].filter(({ at_ms: atMs }) => atMs <= nowMs).sort((a, b) => a.at_ms - b.at_ms);
   }
 }
 
 /** Applies an action to a fault, and returns whether the fault has ended by it. */
-function applyRecovery(fault: NodeFault, { kind, nodes, pairs = [] }: MarkedAction): boolean {
+function applyRecovery(fault: NodeFault, { kind, nodes, pairs = [] }: LoggedAction): boolean {
   if (!TRAITS[fault.kind].endedBy.includes(kind)) return false;
   if (!PARTITION_KINDS.includes(fault.kind)) return nodes.includes(fault.node);
   for (const partner of peersIn(fault.node, pairs)) fault.separatedFrom.delete(partner);

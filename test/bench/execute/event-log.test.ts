@@ -1,8 +1,8 @@
-/** The marks in charts over time: when each begins and ends. */
+/** The events in charts over time: when each begins and ends. */
 
 import { expect } from 'vitest';
 import { z } from 'zod';
-import { Marks } from '../../../src/bench/execute/marks.ts';
+import { EventLog } from '../../../src/bench/execute/event-log.ts';
 import type { NodePair } from '../../../src/cluster/spec/runtime-settings.ts';
 import { command, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -21,10 +21,10 @@ const ACTION = z.tuple([number, z.enum(KINDS), text.default('')]);
  * Each line of the body is an action: its time in ms, its kind and its nodes. A partition or its end is between two groups, or between
  * nodes and all others. `gone` is the end of the cluster. The run takes 100 ms.
  */
-const marks = command({
+const events = command({
   body: 'required',
   run: ({ body }) => {
-    const recorded = new Marks();
+    const recorded = new EventLog();
     for (const line of body.split('\n')) {
       const [atMs, kind, nodes] = ACTION.parse(line.split(' '));
       const groups = nodes === '' ? [] : nodes.split('|').map((group) => group.split(','));
@@ -33,11 +33,11 @@ const marks = command({
       else recorded.add({ kind, text: line, nodes: groups.flat(), pairs: isOfLinks ? pairsOf(groups) : [] }, atMs);
     }
     const lines = recorded.list(100).map(({ kind, nodes, at_ms, until_ms }) => {
-      expect(until_ms ?? at_ms, 'a mark ends after it begins').toBeGreaterThanOrEqual(at_ms);
+      expect(until_ms ?? at_ms, 'an event ends after it begins').toBeGreaterThanOrEqual(at_ms);
       return `${at_ms}${until_ms === null ? '' : ` to ${until_ms}`}: ${kind} ${nodes}`;
     });
     return lines.join('\n');
   },
 });
 
-goldenTests(import.meta, () => ({ commands: { marks } }));
+goldenTests(import.meta, () => ({ commands: { events } }));
