@@ -99,6 +99,7 @@ test.each<[Crash, string]>([
   [{ ...SLOW, quorum: 1, isForced: true }, '0'],
   ...['quorum', 'network', 'heal', 'resume'].map((before): [Crash, string] => [{ before }, '0?']),
   ...['wait', 'parity', 'get', 'put', 'del', 'restart'].map((before): [Crash, string] => [{ ...LATE, ...SLOW, before }, '0']),
+  [{ ...LATE, before: 'measure', isFrozen: true }, '0'],
   ...['parity', 'get', 'kill'].map((before): [Crash, string] => [{ ...LATE, before, isFrozen: true }, '0?']),
 ])('%j gives the count %s', (crash, cell) => {
   expect(crashed(crash).cell).toBe(cell);
