@@ -2,7 +2,6 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import type { RenderedRequest } from '../../src/extensions/programs/labs/api/render-request.ts';
 
 export const KEYS: readonly string[] = Array.from({ length: 10 }, (_, index) => `key${index}`);
 export const MISSING_KEYS: readonly string[] = KEYS.map((key) => `no${key}`);
@@ -11,15 +10,23 @@ export const VALUE = 'value-of-16-byte';
 /** Returns the requests per second. */
 export type Load = (connections: number, seconds: number) => Promise<number>;
 
-export function getRequest(key: string): RenderedRequest {
+export interface HttpRequest {
+  readonly method: string;
+  /** Path and query, percent-encoded. */
+  readonly target: string;
+  readonly body: string | null;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+export function getRequest(key: string): HttpRequest {
   return { method: 'GET', target: `/kv/${key}`, body: null };
 }
 
-export function putRequest(key: string): RenderedRequest {
+export function putRequest(key: string): HttpRequest {
   return { method: 'PUT', target: `/kv/${key}`, body: JSON.stringify({ value: VALUE }) };
 }
 
-export function headersOf({ body, headers }: RenderedRequest): Record<string, string> {
+export function headersOf({ body, headers }: HttpRequest): Record<string, string> {
   return { ...(body !== null && { 'content-type': 'application/json' }), ...headers };
 }
 
@@ -27,7 +34,7 @@ export function headersOf({ body, headers }: RenderedRequest): Record<string, st
  * Returns a load that sends the requests in turn. It fails unless all of them succeed, or with `isRefused`, unless all get an error status.
  * @param directory where the script for wrk is kept
  */
-export function httpLoad(directory: string, url: string, requests: readonly RenderedRequest[], isRefused = false): Load {
+export function httpLoad(directory: string, url: string, requests: readonly HttpRequest[], isRefused = false): Load {
   const script = join(mkdtempSync(join(directory, 'wrk-')), 'load.lua');
   // JSON text of printable ASCII is also a string of Lua.
   const quote = JSON.stringify;
