@@ -122,11 +122,13 @@ const INTERFACES = {
   traits: [
     'advice/',
     'data-settings.ts',
+    'database-settings.ts',
     'descriptor.ts',
     'descriptors/',
     'external-replicas.ts',
     'full.ts',
     'setting-drift.ts',
+    'setting-names.ts',
     'traits.ts',
   ],
   cluster: [

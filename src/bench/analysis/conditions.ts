@@ -2,9 +2,10 @@
  * The conditions under which a row was measured. Each has one entry in `CONDITIONS`, and row-conditions.ts records its value.
  * Captions, titles, tables and `compare` use `sharedConditions` and `differingConditions`.
  */
-import { ALL_SETTINGS } from '../../cluster/spec/spec.ts';
+
 import { count } from '../../lib/text.ts';
 import { exactPercent } from '../../lib/units.ts';
+import { ALL_SETTINGS } from '../../traits/setting-names.ts';
 
 /**
  * The settings and faults under which a row ran, such as its delay and the nodes that were down, as texts by name. A condition is absent if

@@ -6,11 +6,12 @@
  */
 
 import type { z } from 'zod';
-import { explainRefusedSetting, SETTINGS } from '../../cluster/spec/spec.ts';
+import { explainRefusedSetting } from '../../cluster/spec/spec.ts';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { list, shortened } from '../../lib/text.ts';
 import { ENGINES } from '../../store/api/store.ts';
+import { SETTINGS } from '../../traits/setting-names.ts';
 import { traitsOf } from '../../traits/traits.ts';
 import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';

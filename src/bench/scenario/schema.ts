@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { type Action, type EventKind, TRAITS } from '../../cluster/model/action.ts';
-import { ALL_SETTINGS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
+import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { DELAY_KINDS, meanOf, parseDistribution } from '../../lib/distribution.ts';
 import { API_ERRORS } from '../../lib/errors.ts';
@@ -14,6 +14,7 @@ import { list } from '../../lib/text.ts';
 import { parseDuration } from '../../lib/units.ts';
 import { MAX_KEY_BYTES } from '../../store/api/key.ts';
 import { ENGINES, STORES } from '../../store/api/store.ts';
+import { ALL_SETTINGS } from '../../traits/setting-names.ts';
 import { bySettingParameter, settingOfParameter } from '../analysis/conditions.ts';
 import { EXECUTORS, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '../plan/load.ts';
 

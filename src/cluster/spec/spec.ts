@@ -9,7 +9,8 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { jsonStart, list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
-import { DATABASE_DEFAULTS, DATABASE_SETTINGS, ELECTION_TIMEOUT_MS, parseDatabaseSetting } from '../../traits/database-settings.ts';
+import { DATABASE_DEFAULTS, ELECTION_TIMEOUT_MS, parseDatabaseSetting } from '../../traits/database-settings.ts';
+import { ALL_SETTINGS, SETTINGS } from '../../traits/setting-names.ts';
 import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../traits/traits.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
@@ -52,23 +53,6 @@ export const DEFAULT_SEED = 10;
 const MAX_FOLLOWERS = 31;
 /** How long closing the connections and the store may take after the response to the last write, in seconds. */
 const CLOSE_S = 10;
-/** The names allowed in ClusterSpec.settings of kvctl's own store. */
-export const SETTINGS = [
-  'REQUEST_TIMEOUT',
-  'QUORUM_TIMEOUT_MS',
-  'FAIL_EARLY_MS',
-  'FAILOVER_MS',
-  'RETRANSMIT_MS',
-  'LOG_LEVEL',
-  'BATCH_MAX',
-  'WINDOW',
-  'MAX_VALUE_BYTES',
-  'ALLOWED_HOSTS',
-  'DIALECT',
-  'FAULT_INJECTION',
-] as const;
-/** The names of the settings of all stores. */
-export const ALL_SETTINGS = [...SETTINGS, ...DATABASE_SETTINGS] as const;
 
 /** Checks the options and adds the defaults. Throws `usage`, which says what was expected. */
 export function parseSpec(input: ClusterSpecInput): ClusterSpec {

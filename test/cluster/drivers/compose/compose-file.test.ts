@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { renderClusterFile } from '../../../../src/cluster/drivers/compose/compose-file.ts';
 import { planCluster } from '../../../../src/cluster/spec/node-plan.ts';
-import { type ClusterSpecInput, nodeIds, parseSpec, SETTINGS } from '../../../../src/cluster/spec/spec.ts';
+import { type ClusterSpecInput, nodeIds, parseSpec } from '../../../../src/cluster/spec/spec.ts';
 import { parseEnvironment } from '../../../../src/store/node/config.ts';
+import { SETTINGS } from '../../../../src/traits/setting-names.ts';
 
 interface Service {
   readonly [member: string]: unknown;
