@@ -2,6 +2,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import type { DialectCall } from '../../src/store/api/labs/dialect.ts';
 
 export const KEYS: readonly string[] = Array.from({ length: 10 }, (_, index) => `key${index}`);
 export const MISSING_KEYS: readonly string[] = KEYS.map((key) => `no${key}`);
@@ -11,7 +12,7 @@ export const VALUE = 'value-of-16-byte';
 export type Load = (connections: number, seconds: number) => Promise<number>;
 
 export interface HttpRequest {
-  readonly method: string;
+  readonly method: DialectCall['method'];
   /** Path and query, percent-encoded. */
   readonly target: string;
   readonly body: string | null;
