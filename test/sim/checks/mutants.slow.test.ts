@@ -25,7 +25,7 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'what is above the boundary is rolled back, not what the lineage lacks': 116,
   'a node takes over although the others hear the leader': 15,
   'a leader that shuts down waits until every follower has everything': 140,
-  'a change that some nodes have stored is reported as refused for certain': 56,
+  'a change that some nodes have stored is reported as refused for certain': 356,
 };
 const OPTIONS = { events: DEFAULT_EVENTS, followers: null, faults: null };
 
