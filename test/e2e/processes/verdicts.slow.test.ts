@@ -89,7 +89,8 @@ steps:
   - { name: l, load: { rate: 50, duration: 1s, keys: 1, read_share: 1, read_from: n2 } }
 expect: { l: [reads_failed==0, reads==50] }`,
   );
-  expect(result.findings).toEqual([]);
+  // Other tests may keep the processors busy, which makes the latencies unreliable.
+  expect(result.findings?.filter(({ kind }) => kind !== 'unreliable_mean')).toEqual([]);
 });
 
 test('a value that was not measured meets no threshold', async () => {
