@@ -40,7 +40,7 @@ export function addClusterOptions(command: Command, defaults: Readonly<Record<'f
     )
     .addOption(choice('--engine <name>', 'store of kvctl, or a real database (default: kvctl)', ENGINE_CHOICES, engineNamed))
     .option('--seed <n>', `seed of the simulated network (default: ${DEFAULT_SEED})`, integer(0))
-    .addOption(failoverOption())
+    .addOption(failoverOption({ acceptsEtcd: true }))
     .option(
       '--set <variable=value>',
       'a setting of the nodes, e.g. BATCH_MAX=1 or synchronous_commit=remote_apply; may be repeated',

@@ -8,10 +8,11 @@ import { parsedBy } from './parsers.ts';
 
 const OFF = 'off';
 
-export function failoverOption(): Option {
+export function failoverOption({ acceptsEtcd = false } = {}): Option {
+  const ofEtcd = acceptsEtcd ? `; etcd: ${ELECTION_TIMEOUT_MS.default / 1000}s` : '';
   return new Option(
     '--failover <duration>',
-    `replace a leader that is silent for this long, for example 1s (default: ${OFF}; etcd: ${ELECTION_TIMEOUT_MS.default / 1000}s)`,
+    `replace a leader that is silent for this long, for example 1s (default: ${OFF}${ofEtcd})`,
   ).argParser(parsedBy(parseFailover));
 }
 
