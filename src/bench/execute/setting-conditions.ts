@@ -8,9 +8,14 @@ import type { ClusterSpec } from '../../cluster/spec/spec.ts';
 import { electionTimeoutMs, settingIn } from '../../traits/database-settings.ts';
 import { traitsOf } from '../../traits/traits.ts';
 import { type Conditions, settingOfParameter } from '../analysis/conditions.ts';
-import { settingsCondition } from '../analysis/rows/row-conditions.ts';
+import { clusterConditions, type DescribedCluster, settingsCondition } from '../analysis/rows/row-conditions.ts';
 import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
 import { clusterAfter, type ExperimentPlan, type Step } from '../plan/plan.ts';
+
+/** Returns the store and its settings, for a result that has no other record of its cluster. */
+export function storeConditions(facts: DescribedCluster, plan: ExperimentPlan, step: Step): Conditions {
+  return { store: clusterConditions(facts).store, ...settingConditions(plan, step) };
+}
 
 /** Returns none unless the plan runs on a cluster of kvctl. A setting that the step sweeps is a condition of its own. */
 export function settingConditions(plan: ExperimentPlan, step: Step): Conditions {

@@ -37,7 +37,7 @@ export function actionsCondition(during: readonly { readonly atMs: number; reado
   return during.map(({ atMs, action }) => `${describeAction(action)} at ${atMs / 1000} s`).join('; ') || null;
 }
 
-type DescribedCluster = Pick<BenchCluster, 'followers' | 'delay' | 'fsync' | 'engine'> & { readonly store: string };
+export type DescribedCluster = Pick<BenchCluster, 'followers' | 'delay' | 'fsync' | 'engine'> & { readonly store: string };
 
 /** The store of a user's program is unknown. A real database is named with its version. */
 export function clusterConditions(cluster: DescribedCluster): Conditions {

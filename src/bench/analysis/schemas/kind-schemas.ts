@@ -14,6 +14,8 @@ const number = z.number();
 const count = z.int().min(0);
 const numberOrNull = z.number().nullable();
 const interval = z.tuple([number, number]);
+/** The store and its settings, by the names of conditions.ts. Absent if they were not recorded. */
+const storeConditions = (z.record(z.string(), z.string().nullish()) as z.ZodType<Conditions>).optional();
 
 /** How often a read at a follower, some time after the acknowledgement of a write, did not see that write. */
 export const staleReadsSchema = z.object({
@@ -25,8 +27,7 @@ export const staleReadsSchema = z.object({
   read_quorum: count.optional(),
   followers: count,
   delay: z.string(),
-  /** The store and its settings, by the names of conditions.ts. Absent if they were not recorded. */
-  conditions: (z.record(z.string(), z.string().nullish()) as z.ZodType<Conditions>).optional(),
+  conditions: storeConditions,
   /** The followers that were read; absent if all were. */
   nodes: z.array(z.string()).optional(),
   /** The number of writes, and of those that failed. These and `reads_failed` are absent if they were not counted. */
@@ -98,6 +99,7 @@ export const chaosSchema = z.object({
   followers: count,
   write_quorum: count,
   delay: z.string(),
+  conditions: storeConditions,
   clients: count,
   keys: count,
   /** Requests per second of all clients together, at most. */

@@ -20,10 +20,11 @@ export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
 
 function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBody {
   const { faults, judgement } = chaos;
+  const conditions = describeConditions({ ...networkConditions(chaos), ...chaos.conditions });
   const judged: Block[] =
     judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement: withCountedLosses(judgement, chaos) }];
   return {
-    title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${describeConditions(networkConditions(chaos)).join(', ')}`,
+    title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${conditions.join(', ')}`,
     // The headline says the same as the verdict, so only one of them is shown.
     headlineAt: 'verdict',
     summary: [

@@ -18,11 +18,13 @@ import type { Sample } from '../../../store/client/sample.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import type { ChaosLosses, ChaosResult } from '../../analysis/schemas/result-schema.ts';
 import { judgeInThread } from '../../checker/judge-thread.ts';
+import { storeConditions } from '../../execute/setting-conditions.ts';
 import type { ChaosStep } from '../../plan/plan.ts';
 import { RUN_FILES } from '../../run-folder/layout.ts';
 import { Clients, HistoryFile, OPERATIONS, type OperationName, type RequestOutcome, startClock } from './chaos-clients.ts';
 import { ChaosAudit } from './chaos-losses.ts';
 import { Nemesis } from './nemesis.ts';
+import { readRowSettings } from './row-settings.ts';
 import type { StepContext } from './step-context.ts';
 
 /** How long the replicas may take to become equal after the last fault was undone. */
@@ -34,6 +36,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   if (plan.testbed.kind !== 'temporary') throw new Error('chaos needs a temporary cluster');
   const { followers, quorum, delay } = plan.testbed.spec;
   const files = { history: join(context.folder, RUN_FILES.history), local: join(context.folder, RUN_FILES.localReads) };
+  const { facts } = await readRowSettings(cluster, context.control.faults.unavailable);
   const audit = await ChaosAudit.open(context);
   // The histories, the clients and the nemesis count time from the start of this step. `context.nowMs` is the time of the whole run.
   const clockNs = startClock();
@@ -86,6 +89,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     followers,
     write_quorum: quorum,
     delay,
+    conditions: storeConditions(facts, plan, step),
     clients: step.load.clients,
     keys: step.load.keys,
     rate: step.load.rate,

@@ -113,6 +113,7 @@ test('chaos on PostgreSQL loses nothing if a replica first receives what the oth
   const ran = await home.kvctl(['chaos', '--engine', 'postgres', ...options, '--wait-timeout', '100s']);
   expect(ran.exitCode, `${ran.stderr}\n${ran.stdout}`).toBe(0);
   expect(ran.stdout).toMatch(/replicas: n1 match, n3 match/);
+  expect(ran.stdout).toMatch(/^Chaos: .*\sPostgreSQL\s\d+/ms);
 });
 
 test('a member of etcd answers neither strangers nor web pages, and is taken in again after it lost its data (failure 98)', async (ctx) => {
