@@ -31,14 +31,14 @@ export async function checkLosses(seed: number, store: string): Promise<string> 
   const lost = judge.losses.length;
   const story = `the judge has found ${lost} of ${judge.acknowledged} lost\n${text}\n${stdout}`;
   const [, boundOfTotal, ofTotal = '0', total] =
-    /(At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after "/.exec(screen) ?? [];
+    /(At least )?(\d+)(?: \(\?\))? of (\d+) acknowledged writes? w(?:as|ere) lost, after "/.exec(screen) ?? [];
   // If loads have lost their own writes, a sentence has their counts instead of the total.
   const [byLoad] = /^Lost\b.*/m.exec(stdout)?.[0].split(/\.(?: |$)/) ?? [];
   // A count stands for each of the rows that its clause names.
   const rows = result.sweeps.flatMap(({ results }) => results).filter(({ row }) => isRow(row));
   const counts = clausesIn(byLoad?.replace('Lost', '') ?? '').clauses.map(({ text: count, place }) => {
     const ofSweep = place.includes(' at ') ? rows.filter(({ row }) => namesRow(place, row, undefined)).length : 0;
-    return Number(/(\d+) of /.exec(count)?.[1] ?? 0) * (ofSweep || Math.max(1, place.match(/"[^"]*"/g)?.length ?? 0));
+    return Number(/(\d+)(?: \(\?\))? of /.exec(count)?.[1] ?? 0) * (ofSweep || Math.max(1, place.match(/"[^"]*"/g)?.length ?? 0));
   });
   counts.push(Number(/(\d+) of other steps/.exec(byLoad ?? '')?.[1] ?? 0));
   const named = byLoad === undefined ? Number(ofTotal) : counts.reduce((sum, each) => sum + each, 0);
