@@ -110,10 +110,11 @@ test('chaos on PostgreSQL loses nothing if a replica first receives what the oth
   requireEngine(ctx, 'postgres');
   // With this seed the promotion of n2 begins while n1 is dead. Had n1 opened again, it could show commits that no standby has.
   const options = ['--followers', '2', '--quorum', '1', '--gather', 'all', '--faults', 'kill,promote', '--for', '3s', '--seed', '5'];
-  const ran = await home.kvctl(['chaos', '--engine', 'postgres', ...options, '--wait-timeout', '100s']);
+  const out = join(home.path, 'run');
+  const ran = await home.kvctl(['chaos', '--engine', 'postgres', ...options, '--wait-timeout', '100s', '--out', out]);
   expect(ran.exitCode, `${ran.stderr}\n${ran.stdout}`).toBe(0);
   expect(ran.stdout).toMatch(/replicas: n1 match, n3 match/);
-  expect(ran.stdout).toMatch(/^Chaos: .*\sPostgreSQL\s\d+/ms);
+  expect(readFileSync(join(out, 'summary.md'), 'utf8')).toMatch(/^Chaos: .*, PostgreSQL \d+/m);
 });
 
 test('a member of etcd answers neither strangers nor web pages, and is taken in again after it lost its data (failure 98)', async (ctx) => {
