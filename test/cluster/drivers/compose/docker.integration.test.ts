@@ -54,7 +54,10 @@ async function startDocker(): Promise<DockerStandIn> {
 }
 
 const IDS = ['n1', 'n2', 'n3'];
-const SERVICES = Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`, 'network:/network'] }]));
+const COMPOSE_FILE = JSON.stringify({
+  services: Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`, 'network:/network'] }])),
+  volumes: Object.fromEntries([...IDS, 'network'].map((name) => [name, {}])),
+});
 
 /** Writes the state file of a running cluster, which was started on this host. */
 function writeRunning(home: string, port: number, host = 'here'): void {
@@ -70,7 +73,7 @@ function writeRunning(home: string, port: number, host = 'here'): void {
 async function makeCluster(home: string, { engine }: DockerStandIn, port: number): Promise<void> {
   writeRunning(home, port);
   engine.images.add(imageName());
-  await composeText('lab', JSON.stringify({ services: SERVICES }), ['up', '--detach'], { timeoutMs: 60_000 });
+  await composeText('lab', COMPOSE_FILE, ['up', '--detach'], { timeoutMs: 60_000 });
 }
 
 function dockerCommands(docker: DockerStandIn, { home }: CliFixture, port: number): Commands {
@@ -113,8 +116,7 @@ function dockerCommands(docker: DockerStandIn, { home }: CliFixture, port: numbe
       },
     }),
     'remove-all': command({
-      run: async () =>
-        void (await composeText('lab', JSON.stringify({ services: SERVICES }), ['down', '--volumes'], { timeoutMs: 60_000 })),
+      run: async () => void (await composeText('lab', COMPOSE_FILE, ['down', '--volumes'], { timeoutMs: 60_000 })),
     }),
     'started-on': command({
       args: { host: text },
