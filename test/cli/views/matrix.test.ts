@@ -82,6 +82,12 @@ test('a stale-reads step has its quorums as lines, and its read quorums as colum
   `);
 });
 
+test('the title of a stale-reads step without a matrix does not place its failed writes at the followers', () => {
+  const { result } = staleGrid({ metrics: ['failed'] });
+  const text = printed({ ...result, stale_reads: result.stale_reads.slice(0, 1) }, 'table', 80);
+  expect(text).toMatch(/^Failed writes: each write is followed by reads at followers$/m);
+});
+
 test.each([
   [['failed'], ['Failed writes']],
   [['failed_share'], ['Failed writes']],

@@ -136,7 +136,7 @@ export function staleBlocks(result: RunResult): Block[] {
     return comparisonChart(rows, metric, prefix + metric.names[0], place);
   });
   const table = isShownInFull(result) ? fullTable(first) : comparisonTable(rows, named);
-  const title = named[0] === undefined ? TITLE : `${named[0].title} at followers`;
+  const title = named[0] === undefined ? TITLE : `${named[0].title}: each write is followed by reads at followers`;
   // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
   const blocks = titledBlocks({
     title,
