@@ -25,12 +25,12 @@ interface LoggedAction {
 }
 
 /** What a report needs to know of an action besides its kind and its nodes. */
-type Operands = Pick<RunEvent, 'groups' | 'by' | 'is_forced' | 'gathered_from' | 'quorum' | 'began_ms'>;
+type Operands = Pick<RunEvent, 'groups' | 'by' | 'is_forced' | 'is_alone' | 'gathered_from' | 'quorum' | 'began_ms'>;
 
 function operandsOf(action: Action | undefined): Operands {
   if (action?.kind === 'quorum') return { quorum: action.quorum };
   if (action?.kind === 'partition') return { groups: action.groups };
-  if (action?.kind === 'promote' && action.isForced) return { is_forced: true };
+  if (action?.kind === 'promote' && action.isForced) return { is_forced: true, ...(action.isAlone && { is_alone: true }) };
   if (action?.kind === 'slow-disk') return { by: formatDistribution(action.by) };
   return {};
 }

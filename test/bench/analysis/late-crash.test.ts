@@ -105,6 +105,42 @@ test.each<[Crash, string]>([
   expect(crashed(crash).cell).toBe(cell);
 });
 
+/** Returns the event that the mark of the load names. Each event is a step of 1 s. The network runs during those that `runs` lists. */
+function faultBlamed(events: readonly Partial<RunEvent>[], runs: readonly number[]): string | undefined {
+  const { result } = crashed({ lost: 1 });
+  const { row, ended_ms: endMs } = result.sweeps[0]!.results[0]!;
+  const beganMs = (index: number): number => endMs + 1_000 * index;
+  const marks = events.map(
+    (event, i): RunEvent => ({ kind: '', text: '', nodes: [], at_ms: beganMs(i + 1) - 1, until_ms: null, ...event }),
+  );
+  const steps = [stepOf(row, 'measure', 0, endMs), ...marks.map(({ text, kind }, i) => stepOf(text, kind, beganMs(i), beganMs(i + 1)))];
+  const freezes = marks.flatMap((_, i) => (runs.includes(i) ? [] : [{ from_ms: beganMs(i), until_ms: beganMs(i + 1) }]));
+  return withLateCrashes({ ...result, marks, steps, freezes }).sweeps[0]?.results[0]?.late_crash?.fault;
+}
+
+const DELAY = { kind: 'network', text: 'delay 10' };
+const KILL = { kind: 'kill', text: 'kill n1', nodes: ['n1'] };
+const SAFE = { kind: 'promote', text: 'promote n2', nodes: ['n2'] };
+const FORCED = { ...SAFE, is_forced: true };
+const ALONE = { ...FORCED, is_alone: true };
+const SPLIT = { kind: 'partition', text: 'split', nodes: ['n1', 'n3'], groups: ['n1,n3'], until_ms: 1e9 };
+const CUT = { kind: 'partition', text: 'cut', nodes: ['n1', 'n2'], groups: ['n1', 'n2'], until_ms: 1e9 };
+
+test.each<[string, Partial<RunEvent>[], number[], string | undefined]>([
+  ['a switchover loses nothing, whatever follows it', [SAFE, KILL], [0], undefined],
+  ['a promotion of the leader itself is no switchover', [{ ...SAFE, nodes: ['n1'] }, KILL], [0], 'kill n1'],
+  ['a forced promotion gathers from the running leader', [FORCED, KILL], [0], undefined],
+  ['a promotion without gathering is a fault', [DELAY, ALONE], [0], 'promote n2'],
+  ['a frozen promotion without gathering is in time', [ALONE], [], undefined],
+  ['a timely split is not blamed for a later kill', [SPLIT, FORCED, KILL], [1], undefined],
+  ['a late split is not hidden by a later kill', [DELAY, SPLIT, FORCED, KILL], [0, 2], 'split'],
+  ['writes reach the successor around a single cut link', [CUT, FORCED], [1], 'promote n2'],
+  ['they do not without gathering', [CUT, ALONE], [1], undefined],
+  ['a split without a promotion loses nothing', [DELAY, SPLIT], [0], undefined],
+])('%s', (_, events, runs, fault) => {
+  expect(faultBlamed(events, runs)).toBe(fault);
+});
+
 test('a late freeze has its note, its finding and its reason, and the last line does not say that no write was lost', () => {
   const cause = 'the network ran for 16.0 ms between the last response and "kill n1", more than a tenth of the longest delay';
   const [timely, late] = [crashed({}), crashed(LATE)];

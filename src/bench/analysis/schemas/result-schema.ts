@@ -123,6 +123,8 @@ export const runSchema = z.object({
       by: z.string().optional(),
       /** True for a promotion that was allowed to lose acknowledged writes. */
       is_forced: z.boolean().optional(),
+      /** True for a promotion with `gather: none`. */
+      is_alone: z.boolean().optional(),
       /** The followers from which a promoted node has first taken writes. Absent if there are none, or if they were not recorded. */
       gathered_from: z.array(z.string()).optional(),
       /** The write quorum that the action set. */

@@ -51,7 +51,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     return bound ? { ...record, bound } : record;
   });
   // The fields that are named here and not used are left out of the records.
-  const marks = result.marks.map(({ groups, by, is_forced, gathered_from, quorum, began_ms, stopped_ms, ...mark }) => ({
+  const marks = result.marks.map(({ groups, by, is_forced, is_alone, gathered_from, quorum, began_ms, stopped_ms, ...mark }) => ({
     ...mark,
     nodes: mark.nodes.join(' '),
   }));
