@@ -9,18 +9,25 @@ import { homeOfTest } from './home-per-test.ts';
 
 interface Crash {
   readonly store?: string;
-  readonly fault?: 'kill' | 'pause';
+  readonly fault?: keyof typeof FAULTS;
   readonly options?: readonly string[];
 }
 
 const FOLLOWERS = 4;
+const FORCED = { node: 'n2', force: true };
+const FAULTS = {
+  kill: [{ kill: 'n1' }, { promote: FORCED }],
+  pause: [{ pause: 'n1' }, { promote: FORCED }],
+  'gather: none': [{ promote: { ...FORCED, gather: 'none' } }],
+};
+export const FAULTS_OF_LEADER = Object.keys(FAULTS) as (keyof typeof FAULTS)[];
 
 /** On a database, a late request for the freeze may lower the count, which must then have its mark. */
 export async function expectWritesOnTheirWayLost({ store = 'sqlite', fault = 'kill', options = [] }: Crash = {}): Promise<void> {
   const home = homeOfTest();
   const port = await freePorts(4 * (FOLLOWERS + 1));
   const successor = `http://127.0.0.1:${port + 1}`;
-  const after = [{ parity: 'now' }, { kill: 'n3' }, { [fault]: 'n1' }, { promote: { node: 'n2', force: true } }];
+  const after = [{ parity: 'now' }, { kill: 'n3' }, ...FAULTS[fault]];
   // The last step keeps the cluster until this test has read the new leader.
   const steps = [
     { load: { rate: 20, duration: '2s', keys: 1_000_000 }, after },

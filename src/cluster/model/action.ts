@@ -58,9 +58,9 @@ interface ActionTraits {
   readonly endedBy: readonly EventKind[];
   /**
    * What the simulated network does while the action is a step of a scenario. It must run for an action that waits for a follower, as a
-   * promotion does while the old leader runs.
+   * promotion does if it gathers from the old leader.
    */
-  readonly network: 'runs' | 'frozen' | 'frozen if it stops the leader' | 'frozen if the leader is away';
+  readonly network: 'runs' | 'frozen' | 'frozen if it stops the leader' | 'frozen unless it gathers from the leader';
   /** True if the node responds to no client and no node while the fault lasts. A partitioned node still responds to its own side. */
   readonly isSilent?: true;
   /**
@@ -141,7 +141,7 @@ const TABLE = {
   promote: {
     effects: ['promotes'],
     endedBy: [],
-    network: 'frozen if the leader is away',
+    network: 'frozen unless it gathers from the leader',
     tint: '#117733',
     button: 'Promote',
     chaos: 'once',

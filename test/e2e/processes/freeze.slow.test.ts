@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { finished, type Home } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
-import { expectWritesOnTheirWayLost } from '../frozen-crash.ts';
+import { expectWritesOnTheirWayLost, FAULTS_OF_LEADER } from '../frozen-crash.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
 const OPTIONS = ['--initial-warmup', '0', '--no-report', '--out', 'run'];
@@ -38,7 +38,7 @@ function isOlder(a: string, b: string): boolean {
   return epochA < epochB || (epochA === epochB && seqA < seqB);
 }
 
-test.each(['kill', 'pause'] as const)('`%s` of the leader loses the writes that were on their way, also behind other steps', (fault) =>
+test.each(FAULTS_OF_LEADER)('`%s` loses the writes that were on their way, also behind other steps', (fault) =>
   expectWritesOnTheirWayLost({ fault }),
 );
 
@@ -118,6 +118,28 @@ test('a row is stored before the steps that follow its load, and is kept if Ctrl
   expect(linesOf(storedEarly)).toHaveLength(30);
   expect(summaryOf(home)).toMatchObject({ verdict: 'interrupted', sweeps: [{ results: [{ successes: 30 }] }] });
   expect(linesOf(readFileSync(samples, 'utf8'))).toHaveLength(30);
+});
+
+test('after a failover, the network runs while the former leader restarts', async () => {
+  const home = homeOfTest();
+  const port = await freePorts(3);
+  // The `get` outlasts the failover without looking for the new leader, because this test writes its key only then.
+  const steps = [{ kill: 'n1' }, { get: { key: 'go', node: 'n2', expect: { value: 1 }, within: '120s' } }, { restart: 'n1' }];
+  const { ended } = start(home, { cluster: { followers: 2, quorum: 1, delay: 0, failover: '1s' }, steps }, '--port', `${port}`);
+  const followers = [1, 2].map((offset) => `http://127.0.0.1:${port + offset}`);
+  let leader: string | undefined;
+  const findsLeader = async (): Promise<boolean> => {
+    const statuses = await Promise.all(followers.map(statusAt));
+    leader = followers.find((_, index) => statuses[index]?.phase === 'open');
+    return leader !== undefined;
+  };
+  await until('a follower has taken over', findsLeader, 120_000);
+  await fetch(`${leader}/kv/go`, { method: 'PUT', headers: { 'content-type': 'application/json' }, body: '{"value":1}' });
+  const { exitCode, stderr } = await ended;
+  expect(exitCode, stderr).toBe(0);
+  const { freezes = [], marks } = summaryOf(home);
+  const restartedMs = marks.find(({ kind }) => kind === 'restart')?.at_ms ?? 0;
+  expect(freezes.filter(({ until_ms: untilMs }) => (untilMs ?? Infinity) >= restartedMs)).toEqual([]);
 });
 
 const LOAD = { load: { writes: 30, keys: 100_000 } };

@@ -81,8 +81,8 @@ function takesNoTime({ cluster, control }: Context, step: Step): boolean {
       return true;
     case 'frozen if it stops the leader':
       return hasEffect(action, 'stops') && 'nodes' in action && idsOf(cluster, action.nodes).includes(leader);
-    case 'frozen if the leader is away':
-      return control.faults.unavailable.has(leader);
+    case 'frozen unless it gathers from the leader':
+      return control.faults.unavailable.has(leader) || (action.kind === 'promote' && action.isAlone === true);
     case 'runs':
       return false;
   }

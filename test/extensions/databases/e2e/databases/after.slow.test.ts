@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { expectWritesOnTheirWayLost } from '../../../../e2e/frozen-crash.ts';
+import { expectWritesOnTheirWayLost, FAULTS_OF_LEADER } from '../../../../e2e/frozen-crash.ts';
 import { homeOfTest } from '../../../../e2e/home-per-test.ts';
 import { expectRestartWithoutLeader } from '../../../../e2e/restart-without-leader.ts';
 import { expectSafeQuorum } from '../../../../e2e/safe-quorum.ts';
@@ -37,8 +37,8 @@ test('a member of etcd starts without a majority, and the next one completes the
 
 const FROZEN = ['postgres', 'redis', 'mariadb'] as const;
 
-test.for(FROZEN.flatMap((store) => (['kill', 'pause'] as const).map((fault) => ({ store, fault }))))(
-  'on $store, $fault of the primary loses the writes that were on their way',
+test.for(FROZEN.flatMap((store) => FAULTS_OF_LEADER.map((fault) => ({ store, fault }))))(
+  'on $store, $fault loses the writes that were on their way',
   { timeout: 400_000 },
   (crash, context) => {
     requireEngine(context, crash.store);
