@@ -7,20 +7,20 @@ const NODES = ['n1', 'n2', 'n3'];
 const FAULTS = ['cut off and killed', 'none', 'killed', 'cut off', 'paused'] as const;
 type Fault = (typeof FAULTS)[number];
 
-function actionsBeforePromotion(fault: Fault, primary: string): object[] {
+function actionsBeforePromotion(fault: Fault, primary: string, at: (ms: number) => string): object[] {
   switch (fault) {
     case 'none':
       return [];
     case 'killed':
-      return [{ at: '600ms', kill: primary }];
+      return [{ at: at(600), kill: primary }];
     case 'paused':
-      return [{ at: '600ms', pause: primary }];
+      return [{ at: at(600), pause: primary }];
     case 'cut off':
-      return [{ at: '300ms', partition: primary }];
+      return [{ at: at(300), partition: primary }];
     case 'cut off and killed':
       return [
-        { at: '300ms', partition: primary },
-        { at: '600ms', kill: primary },
+        { at: at(300), partition: primary },
+        { at: at(600), kill: primary },
       ];
   }
 }
@@ -32,14 +32,15 @@ export async function drawPromotions(seed: number, store: string, rounds: number
   let primary = 'n1';
   for (let round = 0; round < rounds; round++) {
     const fault = FAULTS[round] ?? pick(...FAULTS);
-    // The first round is certain to lose writes.
+    // The first round must lose writes and overwrite them, also on a busy machine. So it has quorum 0, and is much longer.
+    const at = (ms: number): string => `${round === 0 ? 6 * ms : ms}ms`;
     const quorum = round === 0 ? 0 : pick(0, 0, 1);
     const successor = pick(...NODES.filter((id) => id !== primary));
     const clients = pick<object>({ concurrency: 4 }, { rate: 150 }, { rate: 300 });
     // The promotion waits for a paused primary before it gives it up.
-    const load = { ...clients, duration: fault === 'paused' ? '5s' : '3s', keys: 10 };
-    const promotion = { at: '800ms', promote: { node: successor, force: fault !== 'none' } };
-    steps.push({ quorum }, { name: `round-${round}`, load, during: [...actionsBeforePromotion(fault, primary), promotion] });
+    const load = { ...clients, duration: at(fault === 'paused' ? 5000 : 3000), keys: 10 };
+    const promotion = { at: at(800), promote: { node: successor, force: fault !== 'none' } };
+    steps.push({ quorum }, { name: `round-${round}`, load, during: [...actionsBeforePromotion(fault, primary, at), promotion] });
     if (fault === 'paused') steps.push({ kill: primary });
     steps.push({ heal: 'all' }, { restart: primary }, { parity: { within: '60s' } });
     primary = successor;
