@@ -24,12 +24,13 @@ const pricesOf = (page: Page) => page.locator('.price').allInnerTexts();
 test('“Copy link” copies only an address, which opens the same moment in a new tab', async () => {
   const page = await open(LOSS);
   await says(page, /^4 writes are lost/);
-  const address = await copyWith(page, 'Copy link');
+  // The note is shown for only a moment.
+  const [address, note] = await Promise.all([copyWith(page, 'Copy link'), page.getByRole('status').innerText()]);
+  expect(note).toMatch(/^The link contains the path of this file/);
   const tab = await page.context().newPage();
   await tab.goto(address);
   await says(tab, /^4 writes are lost/);
   expect(await pictureOf(tab)).toBe(await pictureOf(page));
-  expect(await page.getByRole('status').innerText()).toMatch(/^The link contains the path of this file/);
   await page.bringToFront();
   expect(await copyWith(page, 'Share')).toBe(
     `I lost 4 acknowledged writes with 4 clicks. Can you?\n${address.replace(FILE, 'playground.html')}`,
@@ -86,7 +87,7 @@ test('after ten minutes without a leader, the last writes are still shown, and s
   expect(await page.locator('.column').count()).toBe(20);
   // An action in the past computes the run again.
   await page.getByRole('slider').fill('50000');
-  await page.getByText('10 s ago', { exact: true }).waitFor();
+  await page.getByText('paused: 10 s ago', { exact: true }).waitFor();
   await button(page, 'Promote n3').click();
   await button(page, 'Promote n3 anyway').click();
   await says(page, /^4 writes are lost.*Only n1 and n2 had them/s);
