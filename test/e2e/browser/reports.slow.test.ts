@@ -91,7 +91,7 @@ for (const [name, make] of Object.entries(PAGES)) {
   test(`the page of ${name} opens offline with all its pictures, in light and in dark`, async (ctx) => {
     requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
     await opensOffline(make());
-  }, 60_000);
+  });
 }
 
 async function picturesOf(charts: Page['charts']): Promise<Pictures> {

@@ -44,7 +44,8 @@ export async function lastFrame(page: Page): Promise<Frame | undefined> {
 /** Starts a cluster of five nodes with quorum 1, in which only n2 gets the writes before `delayMs` have passed. */
 export async function startCluster(delayMs: number, ...options: readonly string[]) {
   const home = homeOfTest();
-  const port = await freePorts(12);
+  // The dashboard needs one port, and each node of a database four.
+  const port = await freePorts(1 + 4 * 5);
   const run = async (line: string) => {
     const { exitCode, stderr } = await runHere(home, line.split(' '));
     expect(exitCode, `${line}\n${stderr}`).toBe(0);
@@ -84,9 +85,11 @@ export async function expectLossNeverStored(page: Page, { home, run }: Awaited<R
   expect(await lastFrame(page)).toMatchObject(lost);
   expect(await holdersOf(home, 'dashboard-1')).toEqual([]);
 
-  for (let steps = 0; steps < 3; steps += 1) await page.keyboard.press('ArrowLeft').then(() => lastFrame(page));
+  // The number of steps since the crash depends on how many phases of the promotion the dashboard has seen.
+  let stepsBack = 0;
+  for (; stepsBack < 20 && (await lastFrame(page))?.mark !== '✓'; stepsBack += 1) await page.keyboard.press('ArrowLeft');
   expect(await lastFrame(page)).toMatchObject({ mark: '✓', filled: holders });
-  for (let steps = 0; steps < 3; steps += 1) await page.keyboard.press('ArrowRight').then(() => lastFrame(page));
+  for (let steps = 0; steps < stepsBack; steps += 1) await page.keyboard.press('ArrowRight').then(() => lastFrame(page));
   expect(await lastFrame(page)).toMatchObject(lost);
 
   const frames = await framesOf(page);
