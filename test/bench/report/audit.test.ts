@@ -100,9 +100,10 @@ function paragraphsOf({ input }: MadeRun): string[] {
   ];
 }
 
-/** Runs whose sentences chance seldom produces: the same mean in all rows, and no successful write. */
+/** Runs whose sentences chance seldom produces: the same mean in all rows, a leader that waits too little, and no successful write. */
 const RARE: readonly (readonly [DrawnLab, typeof drawScenario])[] = [
   [{ followers: 4, quorums: [1, 2], delay: '500', overheadMs: 0.1 }, drawScenario],
+  [{ followers: 3, quorums: [1, 2, 3], delay: '0-200', waitsFor: (quorum) => quorum - 1 }, drawBenchmark],
   // This seed draws no expectation, whose miss would be the headline.
   [{ followers: 2, quorums: [1, 2], failShare: () => 1 }, (lab) => drawScenario(lab, new Prng(8))],
 ];

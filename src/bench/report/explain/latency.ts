@@ -75,10 +75,14 @@ function predictedChangeClause({ changeMs, noiseMs, expectedChangeMs, ends }: Sw
   return isNotable ? `, although the delays predict a change of ${ms(Math.abs(expectedChangeMs))}` : '';
 }
 
-/** Explains the model of a sweep of the quorum, whatever was measured. Returns null unless the rows have a model with delays. */
+/**
+ * Explains the model of a sweep of the quorum. Returns null unless the rows have a model with delays. A disturbance only adds to a latency,
+ * so a mean below its floor shows that the leader does not wait as the model says.
+ */
 export function explainModel(facts: SweepFacts): string | null {
   const { isQuorumSweep, measured } = facts;
   if (!isQuorumSweep || measured.length < 2 || !measured.some(({ model_ms: model }) => (model ?? 0) > 0)) return null;
+  if (measured.some(({ overhead_ms: overhead }) => overhead !== null && overhead.mean < 0)) return null;
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
     `So at quorum k, a write waits for the k-th smallest of its simulated delays.${slopeText(facts)}` +
