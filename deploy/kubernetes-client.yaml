@@ -21,7 +21,7 @@ spec:
   containers:
     - name: client
       # Change: the image's name in your registry.
-      image: kvctl-node:0.1.0
+      image: kvctl-node:0.2.0
       args: [sleep, infinity]
       env:
         - { name: KVCTL_LEADER, value: "http://kvctl:8000" }

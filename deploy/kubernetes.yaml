@@ -1,7 +1,7 @@
 # A kvctl cluster for Kubernetes 1.27 or newer: 1 leader and 5 followers. The pod kvctl-3 is the node n3, and so on.
 # Where you may have to change something, a comment begins with "Change:".
 #
-#   docker build -t kvctl-node:0.1.0 .                              # then push it to where your machines pull images
+#   docker build -t kvctl-node:0.2.0 .                              # then push it to where your machines pull images
 #   (umask 077; openssl rand -hex 24 | tr -d '\n' > kvctl.token)    # keep this file secret: the token allows administration of the cluster
 #   kubectl create secret generic kvctl-token --from-file=token=kvctl.token
 #   kubectl apply -f deploy/kubernetes.yaml
@@ -84,7 +84,7 @@ spec:
       containers:
         - name: node
           # Change: the image's name in your registry.
-          image: kvctl-node:0.1.0
+          image: kvctl-node:0.2.0
           # Without a token, every client could administer the node, so it does not start. All pods share this template,
           # so the name of a pod decides which node it is.
           args:

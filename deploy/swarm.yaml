@@ -1,7 +1,7 @@
 # A kvctl cluster for Docker Swarm: 1 leader, n1, and 5 followers.
 # Where you may have to change something, a comment begins with "Change:".
 #
-#   docker build -t kvctl-node:0.1.0 .                              # then push it to where your machines pull images
+#   docker build -t kvctl-node:0.2.0 .                              # then push it to where your machines pull images
 #   (umask 077; openssl rand -hex 24 | tr -d '\n' > kvctl.token)    # keep this file secret: the token allows administration of the cluster
 #   docker secret create kvctl-token kvctl.token
 #   docker node update --label-add kvctl-n1=true MACHINE            # for n1 to n6: the machine that keeps its data; several may share one
@@ -20,7 +20,7 @@ version: "3.8"
 
 x-node: &node
   # Change: the image's name in your registry.
-  image: kvctl-node:0.1.0
+  image: kvctl-node:0.2.0
   # A node takes its token from its environment. Without one, every client could administer the node, so it does not start.
   command:
     - /bin/sh
