@@ -12,7 +12,7 @@ test.each([
   ['run', [LIMIT], 'ok: the expectation is met'],
   [
     'run',
-    [{ ...LIMIT, threshold: 'mean<900' }],
+    [{ ...LIMIT, threshold: 'mean>3' }],
     'inconclusive: the expectation is met, but the latencies that are marked ? are not reliable; to accept that, add `accept_inconclusive: true`',
   ],
 ] as const)('%s with the expectations %j says: %s', (kind, expectations, text) => {

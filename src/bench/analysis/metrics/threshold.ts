@@ -11,7 +11,7 @@ import { parseExpression } from 'vega-expression';
 import { fail, ok, type Result } from '../../../lib/result.ts';
 
 type ComparisonNode = Extract<ReturnType<typeof parseExpression>, { readonly type: 'BinaryExpression' }>;
-type Expression = ComparisonNode['left'];
+export type Expression = ComparisonNode['left'];
 
 export interface Threshold {
   readonly text: string;
@@ -98,7 +98,7 @@ export function parseThreshold(text: string, vocabulary: Vocabulary): Result<Thr
   return expectedInstead === null ? ok({ text: text.trim(), comparison }) : refuse(expectedInstead);
 }
 
-function parseComparison(text: string): ComparisonNode | null {
+export function parseComparison(text: string): ComparisonNode | null {
   try {
     const parsed = parseExpression(text);
     return parsed.type === 'BinaryExpression' && Object.hasOwn(COMPARISONS, parsed.operator) ? parsed : null;
@@ -148,7 +148,7 @@ function nameOf(expression: Expression): string {
 }
 
 /** Returns name and argument of a call like `p(95)`. */
-function splitCall({ callee, arguments: given }: Extract<Expression, { readonly type: 'CallExpression' }>) {
+export function splitCall({ callee, arguments: given }: Extract<Expression, { readonly type: 'CallExpression' }>) {
   const [argument] = given.length === 1 ? given : [];
   return { name: callee.type === 'Identifier' ? callee.name : '', argument: argument?.type === 'SpreadElement' ? undefined : argument };
 }

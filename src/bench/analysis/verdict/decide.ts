@@ -17,6 +17,8 @@ export interface JudgedThreshold extends FindingPlace {
   /** The metrics that it names. */
   readonly metrics: readonly Metric[];
   readonly isMet: boolean;
+  /** True for a threshold on a latency of the writes that may be met only because of the cause of a mark (direction.ts). */
+  readonly isHelped?: boolean;
 }
 
 /** The options and thresholds of the user that decide which findings are accepted. */
@@ -65,7 +67,7 @@ export const CONSEQUENCES: Readonly<Record<FindingKind, Consequence>> = {
   dropped_requests: { verdict: 'inconclusive', acceptedBy: ['threshold'] },
   undecided: { verdict: 'inconclusive', acceptedBy: [] },
   missed_fault: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
-  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'no_latency_threshold', 'accept_inconclusive'] },
+  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['no_latency_threshold', 'limit', 'accept_inconclusive'] },
   unchecked: { verdict: 'ok', acceptedBy: [] },
 };
 
@@ -82,19 +84,22 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   // A scenario tolerates failed requests up to a small fraction (`share`) of those of the row.
   tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
-  // `bench` with thresholds accepts an unreliable mean. A busy machine only makes writes slower, so a met threshold would also hold on
-  // an idle one. A missed threshold gives a worse finding anyway.
-  limit: (finding, policy) => !policy.isScenario && policy.thresholds.length > 0 && !voidsThresholds(finding, policy),
+  // The thresholds decide instead of the unreliable mean, unless one of them proves nothing. A missed one gives a worse finding anyway.
+  limit: (finding, { thresholds, isScenario }) =>
+    thresholds.length > 0 && finding.changed !== 'settings' && !thresholds.some((each) => isVoidedBy(finding, each, isScenario)),
 };
 
 /**
- * Returns true if a met threshold says nothing about the row that it names. That holds for every threshold if the row had another quorum or
- * network. Other nodes only change how fast writes are, so `bench --expect failed==0` still passes if a follower is killed.
+ * Returns true if a met threshold says nothing about the row with this unreliable mean. A scenario asks that only of the thresholds on a
+ * latency of the writes. For `bench`, every threshold is void if the row had another quorum or network. Other nodes only change how fast
+ * requests are, so `bench --expect failed==0` still passes if a follower is killed.
  */
-function voidsThresholds(finding: Finding, policy: Policy): boolean {
-  if (finding.changed !== 'nodes') return finding.changed === 'settings';
+function isVoidedBy(finding: Finding, threshold: JudgedThreshold, isScenario: boolean): boolean {
+  if (!overlaps(threshold, finding)) return false;
+  if (threshold.isHelped) return true;
+  if (isScenario || finding.changed === undefined) return false;
   // A slow machine lowers only the throughput.
-  return metricsAt(finding, policy).some(({ isLatency, whenSlow }) => isLatency || whenSlow === 'lower');
+  return finding.changed === 'settings' || threshold.metrics.some(({ isLatency, whenSlow }) => isLatency || whenSlow === 'lower');
 }
 
 /** Returns the metrics of the thresholds that apply to this place. */
@@ -102,7 +107,7 @@ function metricsAt(place: FindingPlace, { thresholds }: Policy): Metric[] {
   return thresholds.filter((threshold) => overlaps(threshold, place)).flatMap(({ metrics }) => metrics);
 }
 
-function isWriteLatency({ isLatency, omitsFailed }: Metric): boolean {
+export function isWriteLatency({ isLatency, omitsFailed }: Metric): boolean {
   return isLatency === true && omitsFailed === 'writes';
 }
 

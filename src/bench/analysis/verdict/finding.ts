@@ -55,7 +55,7 @@ export const findingSchema = z.object({
    *   or, if reads failed, on the latency of reads
    * - `tolerance`: only a small fraction of the requests of a scenario's row failed
    * - `accept_inconclusive`: the scenario accepts unreliable means, and faults that came too late
-   * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean, unless `changed` rules that out
+   * - `limit`: the thresholds decide instead of the unreliable mean, because its cause cannot have helped to meet them
    */
   accepted_by: z
     .enum([

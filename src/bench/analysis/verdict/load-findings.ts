@@ -6,6 +6,9 @@ import { count } from '../../../lib/text.ts';
 import { EFFECTS } from '../compare/bounds.ts';
 import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
+import { canHaveHelped, causeDirection, limitDirection } from '../metrics/direction.ts';
+import { ROW_METRICS } from '../metrics/row-metrics.ts';
+import { termsIn } from '../metrics/threshold.ts';
 import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
 import type { Row } from '../schemas/result-schema.ts';
 import { type Finding, type FindingPlace, failedRequests, findingAt, lostWrites, wholeStep } from './finding.ts';
@@ -62,6 +65,17 @@ function unreliableMean(row: Row): Finding[] {
   }
   const [reason] = reasonsWhere(row, ({ code }) => !CAVEATS_WITH_OWN_FINDING.includes(code));
   return reason === undefined ? [] : [findingAt(place, 'unreliable_mean', reason)];
+}
+
+/**
+ * Returns true if the cause of an unreliable mean can have helped to meet a threshold of this row. Failed and dropped requests do not count,
+ * because their own findings judge them.
+ */
+export function hasHelpfulCaveat({ caveats }: Row, threshold: string): boolean {
+  const causes = caveats.filter(({ code }) => !CAVEATS_WITH_OWN_FINDING.includes(code));
+  return termsIn(threshold, ROW_METRICS).some((metric) =>
+    causes.some(({ code }) => canHaveHelped(causeDirection(code, metric), limitDirection(threshold, metric))),
+  );
 }
 
 function placeOfRow({ load, row }: Row): FindingPlace {

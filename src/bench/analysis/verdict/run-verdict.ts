@@ -10,10 +10,10 @@ import { termNamed, termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
 import { keepsSync } from '../step-kinds.ts';
 import { chaosFindings, describeChaosLosses } from './chaos-findings.ts';
-import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
+import { decide, decidingFindings, isWriteLatency, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
 import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
 import { lateCrashFindings } from './late-crash-findings.ts';
-import { loadFindings } from './load-findings.ts';
+import { hasHelpfulCaveat, loadFindings } from './load-findings.ts';
 import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
 
 export interface Ending {
@@ -105,8 +105,10 @@ export function resolveThreshold({ step: subject, threshold, is_met: isMet }: Ex
   // `looked` is the stored name for a comparison of the replicas that is a step of its own, and not the end of a load.
   const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');
   if (isParityStep) return { step: subject, row: subject, metrics: termsIn(threshold, PARITY_METRICS), isMet };
-  const load = run.loads.find(({ rows }) => rows.some(({ row }) => row === subject));
-  return { step: load?.name ?? subject, row: subject, metrics: termsIn(threshold, ROW_METRICS), isMet };
+  const row = run.loads.flatMap(({ rows }) => rows).find((each) => each.row === subject);
+  const metrics = termsIn(threshold, ROW_METRICS);
+  const isHelped = row !== undefined && metrics.some(isWriteLatency) && hasHelpfulCaveat(row, threshold);
+  return { step: row?.load.name ?? subject, row: subject, metrics, isMet, isHelped };
 }
 
 function endingFindings({ isInterrupted, error }: Ending): Finding[] {
@@ -152,7 +154,8 @@ function programFindings({ loads }: UnconcludedRun): Finding[] {
 }
 
 function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun): Finding[] {
-  const { metrics, isMet, ...place } = resolveThreshold(expectation, run);
+  const { metrics, isMet, step, row } = resolveThreshold(expectation, run);
+  const place = { step, row };
   if (isMet) {
     // `whyPartial` says what a value leaves out, such as followers that could not be compared.
     const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));

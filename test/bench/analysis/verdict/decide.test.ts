@@ -21,6 +21,10 @@ function met(text: string, row = 'a'): JudgedThreshold {
   return { ...placeOf(row), metrics: termsIn(text, ROW_METRICS), isMet: true };
 }
 
+function helped(text: string, row = 'a'): JudgedThreshold {
+  return { ...met(text, row), isHelped: true };
+}
+
 const BENCH: Policy = { isScenario: false, acceptsInconclusive: false, thresholds: [], disturbedSteps: [] };
 const SCENARIO: Policy = { ...BENCH, isScenario: true };
 const DURING: Policy = { ...SCENARIO, disturbedSteps: ['a'] };
@@ -86,10 +90,11 @@ test.each<[string, Finding[], Policy, JudgedThreshold[], number]>([
   ['covered reads do not excuse writes', [READS, WRITES], SCENARIO, [met('reads_failed>0')], 5],
   ['covered writes excuse reads', [READS, WRITES], SCENARIO, [met('failed>0')], 0],
   ['covered writes excuse no other row', [found('failed_writes', 'a1'), found('failed_reads', 'a2')], SCENARIO, [met('ok>0', 'a1')], 5],
-  ['a threshold on latency needs the mean', [WRITES, MEAN], SCENARIO, [met('failed>0'), met('p(95)<9')], 5],
+  ['an upper limit on latency accepts the mean', [WRITES, MEAN], SCENARIO, [met('failed>0'), met('p(95)<9')], 0],
+  ['a threshold that the cause has helped needs the mean', [MEAN], SCENARIO, [met('p(95)<9'), helped('mean>3')], 5],
   ['other thresholds do not', [MEAN], SCENARIO, [met('failed==0'), met('rate>40'), met('reads_mean<9')], 0],
-  ['nor does a threshold on the latency of another row', [found('unreliable_mean', 'a2')], SCENARIO, [met('mean<9', 'a1')], 0],
-  ['accept_inconclusive accepts a mean that a threshold needs', [MEAN], ACCEPTING, [met('mean<9')], 0],
+  ['nor does a threshold on the latency of another row', [found('unreliable_mean', 'a2')], SCENARIO, [helped('mean>3', 'a1')], 0],
+  ['accept_inconclusive accepts a mean that a threshold needs', [MEAN], ACCEPTING, [helped('mean>3')], 0],
   ['`lost` does not cover a loss outside of its load', [found('lost_writes', '')], SCENARIO, [met('lost==0')], 3],
   ['a covered loss excuses failures', [LOST, WRITES, READS], SCENARIO, [met('lost>0')], 0],
   ['covered failures excuse no loss', [LOST, WRITES], SCENARIO, [met('failed>0')], 3],
