@@ -129,6 +129,7 @@ const INTERFACES = {
     'full.ts',
     'setting-drift.ts',
     'setting-names.ts',
+    'stream-delay.ts',
     'traits.ts',
   ],
   cluster: [

@@ -77,6 +77,25 @@ export function replayDelayMs(settings: Settings = {}): Ms {
   return wholeMsIn(settings['recovery_min_apply_delay'] ?? '0', 0, Number.POSITIVE_INFINITY) ?? 0;
 }
 
+/**
+ * Returns how long kvctl waits at most for a follower to catch up. A delay of the replay that was set by hand can last for hours, so it
+ * counts only up to the longest that `--set` accepts. After that time, the follower is reported as lagging.
+ * @param graceMs the time for the work of the follower
+ */
+export function catchUpLimitMs(
+  graceMs: Ms,
+  { delayMs = 0, replayMs = 0 }: { readonly delayMs?: Ms; readonly replayMs?: Ms | undefined },
+): Ms {
+  return graceMs + delayMs + Math.min(replayMs, MAX_REPLAY_DELAY_MS);
+}
+
+/** Words the time after which a commit of MariaDB or MySQL stops waiting, like `100 ms`; null if these settings do not have it. */
+export function semiSyncTimeoutText(settings: Settings): string | null {
+  const value = settings['rpl_semi_sync_master_timeout'] ?? settings['rpl_semi_sync_source_timeout'];
+  if (value === undefined) return null;
+  return Number(value) < 1000 ? `${value} ms` : `${Number(value) / 1000} s`;
+}
+
 /** Returns true if a commit waits until its followers have applied it. kvctl's model of the latency does not know that cost. */
 export function waitsForReplay(settings: Settings = {}): boolean {
   return settings['synchronous_commit'] === 'remote_apply';

@@ -6,7 +6,7 @@
 import type { Ms } from '../lib/units.ts';
 import type { EngineName } from '../store/api/store.ts';
 import type { ConfigLine, Setting, Topology } from './advice/topology.ts';
-import type { DatabaseSetting } from './database-settings.ts';
+import type { DatabaseSetting, Settings } from './database-settings.ts';
 
 /** What differs between the stores of a cluster: databases, and kvctl's own nodes. */
 export interface StoreTraits {
@@ -116,8 +116,8 @@ export interface ExternalReport {
   readonly stages: string | null;
   /** The name of the rows whose commits have the present settings of the server (`ExternalDatabase.levels`); null if there are none. */
   readonly level: string | null;
-  /** What its administrators often do not expect and the values of a run do not show, in sentences. */
-  readonly surprises: readonly string[];
+  /** What its administrators often do not expect and the values of a run do not show, in sentences. It gets the recorded settings. */
+  readonly surprises: (settings: Settings) => readonly string[];
 }
 
 /** What advice and reports need of a database. */

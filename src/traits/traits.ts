@@ -3,6 +3,7 @@
  * descriptors/, a line in descriptors.ts, and its name in `ENGINES`.
  */
 import { type DatabaseName, type EngineName, MEASURED_DATABASES, type MeasuredStore } from '../store/api/store.ts';
+import { DATABASE_DEFAULTS, type Settings, semiSyncTimeoutText } from './database-settings.ts';
 import type { DatabaseDescriptor, MeasuredDescriptor, StoreTraits } from './descriptor.ts';
 import { mysql } from './descriptors/mysql.ts';
 import * as records from './descriptors.ts';
@@ -93,14 +94,17 @@ export function driveCacheCaveat(stores: readonly MeasuredStore[], system: strin
   return `on macOS, a commit of ${traitsOf(skipping).title} does not wait for the drive's cache, unlike a sync of kvctl's store or etcd`;
 }
 
-/** Returns which writes of applications do not wait for this quorum, as a clause; null if all do. */
-export function quorumCaveat(store: MeasuredStore, quorum: number): string | null {
+/**
+ * Returns which writes of applications do not wait for this quorum, as a clause; null if all do.
+ * @param settings those of the leader that differ from their defaults; null if they are unknown
+ */
+export function quorumCaveat(store: MeasuredStore, quorum: number, settings: Settings | null = null): string | null {
   const { title, hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
   if (quorum === 0) return null;
   if (hasQuorumPerWrite) return `an application's write to ${title} waits for followers only if the client sends WAIT ${quorum}`;
-  return withoutQuorum === 'waits for a time'
-    ? `${title} acknowledges an application's commits without a follower after it has waited 10 s`
-    : null;
+  if (withoutQuorum !== 'waits for a time') return null;
+  const timeout = settings === null ? 'for its timeout' : semiSyncTimeoutText({ ...DATABASE_DEFAULTS, ...settings });
+  return `${title} acknowledges an application's commits without a follower after it has waited ${timeout}`;
 }
 
 /** The refusal of a cut in one direction, by a gateway and by the command that would record it. */

@@ -140,10 +140,31 @@ export interface Conditioned {
   readonly conditions: Conditions;
 }
 
-/** Returns the conditions that are known and equal in all rows. */
-export function sharedConditions(rows: readonly Conditioned[]): Conditions {
+/** Returns the conditions that are known and equal in all rows, as they are stored. */
+export function equalConditions(rows: readonly Conditioned[]): Conditions {
   const first = rows[0]?.conditions ?? {};
   return pickConditions(first, (name) => rows.every(({ conditions }) => conditions[name] === first[name]));
+}
+
+/**
+ * Returns the same as a caption shows them. A row stores the `synchronous_commit` of its cluster, but a write with quorum 0 commits with
+ * `local`. So rows at quorum 0 and 1 share `synchronous_commit=on (local at quorum 0)`.
+ */
+export function sharedConditions(rows: readonly Conditioned[]): Conditions {
+  const shared = equalConditions(rows);
+  if (!rows.some(({ conditions }) => conditions.quorum === '0')) return shared;
+  const levelShown = (level: string): string => (shared.quorum === '0' ? 'local' : `${level} (local at quorum 0)`);
+  const { settings, 'settings.synchronous_commit': swept } = shared;
+  return {
+    ...shared,
+    ...(settings && { settings: settings.replace(/(?<=\bsynchronous_commit=)\w+/, levelShown) }),
+    ...(swept && { 'settings.synchronous_commit': levelShown(swept) }),
+  };
+}
+
+/** Returns the conditions of one row as a table or a caption shows them. */
+export function shownConditions(row: Conditioned): Conditions {
+  return sharedConditions([row]);
 }
 
 /** Returns the conditions that have several values. An unknown value is no difference. */

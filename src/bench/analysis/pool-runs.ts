@@ -6,7 +6,7 @@
  */
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
-import { sharedConditions } from './conditions.ts';
+import { equalConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
 import { reliabilityOf } from './rows/caveats.ts';
 import { NO_PERCENTILES } from './rows/row-reliability.ts';
@@ -125,7 +125,7 @@ function poolRows(rows: readonly Row[]): Row & { readonly runs: readonly Row[] }
     ...reliabilityOf(rows.flatMap(({ caveats }) => caveats)),
     ...(lockWaits.length > 0 && { row_locks_ms: mean(lockWaits) }),
     late_crash: rows.find((row) => row.late_crash !== undefined)?.late_crash,
-    conditions: sharedConditions(rows),
+    conditions: equalConditions(rows),
     model_ms: hasOneModel ? first.model_ms : null,
     errors: Object.fromEntries([...errorCodes].map((code) => [code, sum(rows, ({ errors }) => errors?.[code])])),
     unreplicated: totalOf(rows, 'unreplicated'),

@@ -15,6 +15,7 @@ import {
   differingConditions,
   pickConditions,
   sharedConditions,
+  shownConditions,
 } from '../analysis/conditions.ts';
 import type { BenchResult } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder } from './sweep.ts';
@@ -60,7 +61,7 @@ export function groupByDifferingConditions<Item extends Conditioned>(
 ): Map<string, Item[]> {
   const differing = differingConditions(rows);
   const groups = Map.groupBy(rows, (row) => {
-    const unlabelled = pickConditions(row.conditions, (name) => differing.includes(name) && !conditionsInLabel(row).includes(name));
+    const unlabelled = pickConditions(shownConditions(row), (name) => differing.includes(name) && !conditionsInLabel(row).includes(name));
     return describeConditions(unlabelled).join(', ');
   });
   groups.delete('');

@@ -103,7 +103,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
     columns: COLUMNS,
   });
   noteEarlierDelays(context, after);
-  if (options.delay !== undefined) await warnOfLongDelay(context, cluster);
+  if (options.delay !== undefined) await warnOfLongDelay(context, state ?? cluster);
 }
 
 /** Returns the links as the leader reports them. If no node leads, they are those of the state file. */

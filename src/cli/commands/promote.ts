@@ -7,17 +7,19 @@ import { type Command, Option } from 'commander';
 import { type Promoted, promote } from '../../cluster/admin/change-settings.ts';
 import { forcedQuorumWarning } from '../../cluster/admin/promotion-checks.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { settingsOfNode } from '../../cluster/inspect/database-remarks.ts';
 import { remarksOn } from '../../cluster/inspect/remarks.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list } from '../../lib/text.ts';
 import type { PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import type { Settings } from '../../traits/database-settings.ts';
 import { quorumCaveat, traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { durationOption, examples, integer, usage } from '../options/parsers.ts';
-import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
+import { type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
 
 interface PromoteOptions {
   readonly dryRun?: boolean;
@@ -29,6 +31,8 @@ interface PromoteOptions {
 
 interface Outcome extends PromoteResponse, Pick<PromoteOptions, 'gather'> {
   readonly store: StoreName;
+  /** The settings of the promoted server that differ from their defaults; null if they are unknown. */
+  readonly settings: Settings | null;
   /** What happens to the writes that are lost. */
   readonly fate: string;
   /** True if the old leader may have acknowledged writes with a quorum that the others have not stored. */
@@ -65,6 +69,8 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   if (!dryRun)
     for (const warning of (await remarksOn(cluster, { at: 'before rejoin' }, context.engines)).warnings) context.out.warn(warning);
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
+  // The gateway has no reading of the settings for a moment after a promotion.
+  const settings = await readSettingsOf(target);
   const send = (): Promise<Promoted> =>
     promote({ ...target, signal: context.signal }, request).catch((error: unknown) => {
       throw withClusterOfQuorum(error, cluster, request.quorum);
@@ -76,7 +82,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const hasForcedQuorum = forcedQuorumWarning(cluster, answer) !== null;
   const outcome = (painter: typeof paint): string =>
     describeAnswer(
-      { ...answer, gather, store: storeOf(cluster), fate: fateOfLostWrites(cluster), hasForcedQuorum },
+      { ...answer, gather, store: storeOf(cluster), settings, fate: fateOfLostWrites(cluster), hasForcedQuorum },
       wasLeader,
       cluster.nodes.length,
       painter,
@@ -92,6 +98,12 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   });
   for (const rollback of rollbacks) context.out.warn(rollback);
   if (!dryRun) await noteFailingWrites(context, cluster);
+}
+
+/** Only the sentence about a database that stops waiting for its followers needs the settings. */
+async function readSettingsOf({ cluster, client, node }: TargetNode): Promise<Settings | null> {
+  if (traitsOf(storeOf(cluster)).withoutQuorum !== 'waits for a time') return null;
+  return client.status(node.url).then(settingsOfNode, () => null);
 }
 
 function adviceOnCopies(
@@ -172,13 +184,14 @@ function describeGathered({ store, dry_run: isDryRun, lossless_for_quorum: quoru
 }
 
 /** Promises only the log, because a replica can be made to skip a write and still report its position. */
-function describeLog({ node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum, write_quorum: inForce }: Outcome): string[] {
+function describeLog(answer: Outcome): string[] {
+  const { node, store, settings, log, dry_run: isDryRun, lossless_for_quorum: quorum, write_quorum: inForce } = answer;
   if (log === undefined) return [];
   const has = isDryRun ? 'would get' : 'has';
   if (quorum === 0 && log.source === node) return [];
   if (quorum === 0) return [`${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`];
   const compared = log.compared.length === 1 ? 'the only complete log' : `the longest log of ${list(log.compared)}`;
-  const caveat = quorumCaveat(store, inForce);
+  const caveat = quorumCaveat(store, inForce, settings);
   const kept = `${node} ${has} ${compared}; it contains every write that waited for ${count(quorum, 'follower')}`;
   return caveat === null ? [kept] : [kept, caveat];
 }

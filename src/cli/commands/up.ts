@@ -35,7 +35,7 @@ import { count, list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { quorumCaveat, quorumLimit, traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
-import { longDelayIn, longDelayWarning } from '../long-delays.ts';
+import { delayWarnings } from '../long-delays.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { specWithVariables, variablesFor } from '../options/lab-variables.ts';
 import { examples } from '../options/parsers.ts';
@@ -116,8 +116,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   };
   const { lines: moreCommands } = await remarksOn(state, { at: 'up' }, context.engines);
   context.out.result({ table: () => describeOutcome(context, spec, outcome, { tookMs, moreCommands }), json, rows: nodes });
-  const longDelay = longDelayIn(settings, spec.store);
-  if (longDelay !== null) context.out.warn(longDelayWarning(longDelay, spec.store));
+  for (const warning of delayWarnings(state, settings)) context.out.warn(warning);
   const temporary = describeTemporary(state, 'running');
   if (temporary !== null) context.out.warn(temporary);
   await noteContainersBesideDefault(context, `commands now use cluster "${state.name}", and not`);
@@ -167,7 +166,7 @@ function describeOutcome(
   const { paint } = context.out;
   const name = nameOption(state.name);
   const head = `${isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}`}: ${describeCluster(state.spec, settings)}`;
-  const caveat = isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum);
+  const caveat = isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum, state.spec.settings);
   const faults = [
     ...(stopped.length === 0
       ? []

@@ -15,6 +15,7 @@ import type { Ms } from '../../lib/units.ts';
 import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
+import { catchUpLimitMs } from '../../traits/database-settings.ts';
 import { traitsOf } from '../../traits/traits.ts';
 import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
@@ -419,7 +420,7 @@ export class FaultInjector {
   #promotionTimeoutMs(candidate: NodeAddress): Ms {
     const { nodes, store, waitTimeoutMs } = this.#cluster;
     // A candidate applies what it gathers only after the delay of its replay.
-    const shortestMs = PROMOTION_TIMEOUT_MS + (this.#cluster.replayDelayMs ?? 0);
+    const shortestMs = catchUpLimitMs(PROMOTION_TIMEOUT_MS, { replayMs: this.#cluster.replayDelayMs });
     const clamp = (wantedMs: Ms): Ms => Math.max(shortestMs, Math.min(wantedMs, MAX_PROMOTION_MS));
     const isReached = ({ id }: NodeAddress): boolean =>
       !this.cannotFollow(id) && !this.#settings.isCut(candidate.id, id) && !this.#settings.isCut(id, candidate.id);

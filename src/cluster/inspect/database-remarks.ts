@@ -1,14 +1,25 @@
 /**
- * Reads from the status of a node what `quorum` and `down` say about a database, so that these commands have only the sentences of kvctl's
+ * Reads from the status of a node what `status`, `quorum`, `promote` and `down` say about a database, so that these commands have only the sentences of kvctl's
  * own store. The status also serves a database that is reached with `--leader`, which has no state file and no engine.
  */
 import type { NodeStatus } from '../../store/api/api.ts';
+import type { Settings } from '../../traits/database-settings.ts';
 import { quorumCaveat } from '../../traits/traits.ts';
 import { driftWarnings } from '../model/drift-text.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { type Cluster, optionOf, storeOf } from './cluster-ref.ts';
 import { readGatewayStatus } from './gateway-status.ts';
+
+/** Returns the settings of one server that differ from their defaults: those of `--set`, and those that were changed by hand. */
+export function settingsOfNode({
+  node,
+  changed_settings: given,
+  drifts = [],
+}: Pick<NodeStatus, 'node' | 'changed_settings' | 'drifts'>): Settings {
+  const changed = drifts.filter((drift) => drift.node === node).map(({ name, value }) => [name, value]);
+  return { ...given, ...Object.fromEntries(changed) };
+}
 
 export interface QuorumRemarks {
   /** A database may wait for fewer followers than its quorum, because an administrator has changed a setting. */
@@ -28,7 +39,7 @@ export function quorumRemarks(cluster: Cluster, quorum: number, status: NodeStat
   const isUnreplicated = status?.is_unreplicated === true;
   const hasExternalReplica = effective < quorum && !isUnreplicated;
   const followers = cluster.nodes.length - 1;
-  const caveat = quorumCaveat(storeOf(cluster), effective);
+  const caveat = quorumCaveat(storeOf(cluster), effective, status && settingsOfNode(status));
   return {
     effective,
     meaning: hasExternalReplica

@@ -18,7 +18,7 @@ import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { replayDelayMs } from '../../traits/database-settings.ts';
+import { catchUpLimitMs, replayDelayMs } from '../../traits/database-settings.ts';
 import { traitsOf } from '../../traits/traits.ts';
 import { findLeaderAmong, type LeaderSearch, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import { isSuspect, versionOf } from '../model/key-verdict.ts';
@@ -93,6 +93,8 @@ interface CheckpointWait {
   readonly waitMs: Ms;
   /** True if a follower has a suspect row. Only a native client's write or a fault explains it, and only the log tells them apart. */
   readonly hasSuspects: boolean;
+  /** How long the followers have had since the start; 0 if one differs without a lag, because the wait so far was not for that one. */
+  readonly waitedMs: Ms;
 }
 
 /** The timeout of a status request to a node that may be paused, and would then never respond. */
@@ -130,6 +132,10 @@ export function tryCheckParity(cluster: ComparedCluster, query: ParityQuery): Pr
     const row = await rowForReadFailure(cluster.leader, error);
     return { rows: [row], settleMs: null };
   });
+}
+
+function logGraceMs(engine: NodeStatus['engine']): Ms {
+  return catchUpLimitMs(LOG_GRACE_MS, { replayMs: replayDelayMs(engine?.settings) });
 }
 
 /** The comparison with one leader in one epoch. */
@@ -176,12 +182,13 @@ class ParityCheck {
    * Records what the followers must have. A gateway can only wait for its log as it is at the time of the request, so that wait begins
    * here. Without time to wait there is no such request, and the checkpoint counts as the start.
    */
-  #startAt({ head, store }: NodeStatus, ended: AbortSignal): ComparisonStart {
+  #startAt({ head, store, engine }: NodeStatus, ended: AbortSignal): ComparisonStart {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
     const waitsForLog = waitsForAll && traitsOf(store).hasGateway && this.#leftMs > 0;
+    const withinMs = Math.max(this.#leftMs, logGraceMs(engine));
     // A failure leaves the decision to the wait for the checkpoint, which asks the same gateway and reports its errors.
-    const logs = waitsForLog ? waitForLog(client, leader, this.#leftMs, AbortSignal.any([signal, ended])).catch(() => null) : null;
+    const logs = waitsForLog ? waitForLog(client, leader, withinMs, AbortSignal.any([signal, ended])).catch(() => null) : null;
     return { version: head, logs };
   }
 
@@ -197,7 +204,8 @@ class ParityCheck {
     const awaited = status.replicas.filter((replica) => unproven.has(replica.node) && this.#getsSecondReading(replica, waitMs, suspects));
     // An in-place write changes a row without giving it a new version, as a native client does.
     const endWatch = await watchInPlaceWrites(this.#cluster, status.store, selectReadings(first, awaited));
-    const wait = { waitMs, hasSuspects: suspects.size > 0 };
+    const doAllLag = suspects.size === 0 && awaited.every((replica) => !hasAcknowledged(replica, status.head));
+    const wait = { waitMs, hasSuspects: suspects.size > 0, waitedMs: doAllLag ? firstReadAtMs : 0 };
     const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, wait);
 
     const secondReadAtMs = this.#elapsedMs;
@@ -267,10 +275,10 @@ class ParityCheck {
   }
 
   /** Returns how long to wait until the replicas of a database have applied its log. `LOG_GRACE_MS` exceeds the default delays. */
-  #logTimeoutMs({ replicas, engine }: NodeStatus, { waitMs, hasSuspects }: CheckpointWait): Ms {
-    const graceMs = LOG_GRACE_MS + replayDelayMs(engine?.settings);
-    // The result of `kvctl parity` depends on the log, so the command waits for it even if it has no time left.
-    if (this.#query.waitsForAll) return Math.max(waitMs, graceMs);
+  #logTimeoutMs({ replicas, engine }: NodeStatus, { waitMs, hasSuspects, waitedMs }: CheckpointWait): Ms {
+    const graceMs = logGraceMs(engine);
+    // The result of `kvctl parity` depends on the log, so the command waits for the longer of its own time and the grace.
+    if (this.#query.waitsForAll) return Math.max(waitMs, graceMs - waitedMs);
     const canAllCatchUp = replicas.every((replica) => this.#mayCatchUp(replica));
     // An experiment exceeds its time only if the log must explain a suspect row.
     if (canAllCatchUp) return hasSuspects ? Math.max(waitMs, graceMs) : waitMs;

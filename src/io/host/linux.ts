@@ -9,6 +9,7 @@ import { fileError } from '../file-error.ts';
 import { readText } from '../read-text.ts';
 import { readCpuQuota } from './linux-cpu-quota.ts';
 import { allPids, findOpenFile } from './linux-open-files.ts';
+import { processorTimeOfTree } from './linux-processor-time.ts';
 import { mayListen, portOwner } from './linux-sockets.ts';
 import { posix } from './posix.ts';
 import type { Host, ProcessFound } from './types.ts';
@@ -26,6 +27,7 @@ export const linux: Host = {
 
   findProcesses: (pids) => pids.flatMap((pid) => readProc(pid) ?? []),
   childrenOf: (pid) => readProcessFile(pid, `task/${pid}/children`).trim().split(' ').filter(Boolean).map(Number),
+  processorTimeOfTree,
   // The name of the program is in parentheses, and may contain anything.
   processGroupOf: (pid) => /^.*\) \S \d+ (\d+)/s.exec(readProcessFile(pid, 'stat'))?.[1] ?? '',
   isUnderNohup,

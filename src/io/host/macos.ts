@@ -12,6 +12,8 @@ export const macos: Host = {
 
   findProcesses,
   childrenOf,
+  // `ps` has no reliable time for the children that have ended.
+  processorTimeOfTree: () => null,
   processGroupOf: (pid) => requireOutputOf('/bin/ps', ['-o', 'pgid=', '-p', `${pid}`]).trim(),
   isUnderNohup: () => false,
   // Node passes on only the files that `spawn` names.

@@ -37,6 +37,8 @@ interface Processes {
   signal(target: ProcessIdentity, signal: NodeJS.Signals): void;
   /** Needs the feature `databases`. */
   childrenOf(pid: number): number[];
+  /** Returns the processor time of a process and all its descendants, also those that have ended; null if that is unknown. */
+  processorTimeOfTree(pid: number): Ms | null;
   /** Returns an empty text if the process is gone. Needs the feature `programs`. */
   processGroupOf(pid: number): string;
   /** Returns true if the process that started this one, and had this pid, has ended. */

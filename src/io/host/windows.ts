@@ -27,6 +27,7 @@ export const windows: Host = {
   findProcesses,
   signal,
   childrenOf: unavailable,
+  processorTimeOfTree: () => null,
   processGroupOf: unavailable,
   hasParentEnded,
   // execa gives a child with pipes a hidden console of its own. A detached child has none, so its children would open windows.

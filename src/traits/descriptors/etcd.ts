@@ -49,5 +49,5 @@ export const etcd: DatabaseDescriptor = {
     settingOf: ({ quorum }, { replicas }) => `${quorum + 1} of ${replicas.length + 1} members, which is not a setting`,
     linesOf: () => [],
   },
-  report: { writes: null, assumption: null, stages: null, level: null, surprises: [] },
+  report: { writes: null, assumption: null, stages: null, level: null, surprises: () => [] },
 };

@@ -1,4 +1,5 @@
 /** What is particular to MariaDB. Source: the manual of MariaDB, "Semisynchronous Replication". */
+import { semiSyncTimeoutText } from '../database-settings.ts';
 import type { DatabaseDescriptor } from '../descriptor.ts';
 import { mariadbLines, mariadbSetting } from './mariadb-setting.ts';
 
@@ -48,7 +49,7 @@ export const mariadb: DatabaseDescriptor = {
     hasLonePassword: false,
   },
   advice: {
-    withoutQuorum: 'commits wait until a timeout (10 s by default), and then go on unprotected',
+    withoutQuorum: 'commits succeed unprotected, at the latest after the timeout',
     settingOf: mariadbSetting,
     linesOf: mariadbLines,
   },
@@ -57,8 +58,8 @@ export const mariadb: DatabaseDescriptor = {
     assumption: 'It also assumes that kvctl reaches each replica by the same route as the primary does.',
     stages: 'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed").',
     level: 'semi_sync',
-    surprises: [
-      'After rpl_semi_sync_master_timeout (10 s by default), a commit of MariaDB succeeds without a replica and without a warning, ' +
+    surprises: (settings) => [
+      `After rpl_semi_sync_master_timeout (${semiSyncTimeoutText(settings) ?? '10 s by default'}), a commit of MariaDB succeeds without a replica and without a warning, ` +
         'and so do all further ones until a replica has caught up. Monitor Rpl_semi_sync_master_no_tx, which counts them.',
       'With rpl_semi_sync_master_wait_point = AFTER_COMMIT, the default, readers see a write before a replica has it. ' +
         'AFTER_SYNC, the default of MySQL, hides it, but a commit of MariaDB then also waits for those before it, ' +

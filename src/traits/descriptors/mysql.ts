@@ -3,6 +3,7 @@
  * Replication".
  */
 
+import { semiSyncTimeoutText } from '../database-settings.ts';
 import type { MeasuredDescriptor } from '../descriptor.ts';
 import { mysqlLines, mysqlSetting } from './mariadb-setting.ts';
 
@@ -34,7 +35,7 @@ export const mysql: MeasuredDescriptor = {
     trialMs: 5_000,
   },
   advice: {
-    withoutQuorum: 'commits wait until a timeout (10 s by default), and then go on unprotected',
+    withoutQuorum: 'commits succeed unprotected, at the latest after the timeout',
     settingOf: mysqlSetting,
     linesOf: mysqlLines,
   },
@@ -45,8 +46,8 @@ export const mysql: MeasuredDescriptor = {
       'Medians. A commit waits until a replica has received it, and not until readers see it there ("replayed"), ' +
       'which a replica without GTIDs reports only at its next checkpoint.',
     level: 'semi_sync',
-    surprises: [
-      'After rpl_semi_sync_source_timeout (10 s by default), a commit of MySQL succeeds without its replicas and without a warning, ' +
+    surprises: (settings) => [
+      `After rpl_semi_sync_source_timeout (${semiSyncTimeoutText(settings) ?? '10 s by default'}), a commit of MySQL succeeds without its replicas and without a warning, ` +
         'and so do all further ones until the replicas have caught up. Monitor Rpl_semi_sync_source_no_tx, which counts them. ' +
         'The older plugin has master instead of source in these names.',
       'With rpl_semi_sync_source_wait_point = AFTER_SYNC, the default, rows stay locked while a commit waits. ' +

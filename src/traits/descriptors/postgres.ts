@@ -63,6 +63,6 @@ export const postgres: DatabaseDescriptor = {
     stages:
       'Medians. A commit waits for "received" with synchronous_commit = remote_write, for "acknowledged" with on, and for "replayed" with remote_apply.',
     level: 'synchronous_commit',
-    surprises: [],
+    surprises: () => [],
   },
 };

@@ -55,7 +55,7 @@ export const redis: DatabaseDescriptor = {
     assumption: null,
     stages: null,
     level: null,
-    surprises: [
+    surprises: () => [
       'Unless appendfsync is always, a Redis primary can lack its last writes after a crash, and its replicas copy that state. ' +
         'Promote a replica instead of restarting the primary.',
     ],

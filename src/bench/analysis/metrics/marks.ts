@@ -12,7 +12,7 @@ import type { ShownMetric } from './metric.ts';
 const isTimed = ({ whenSlow }: ShownMetric): boolean => whenSlow !== undefined;
 const isRate = ({ unit }: ShownMetric): boolean => unit === 'per second';
 const isLatency = (metric: ShownMetric): boolean => isTimed(metric) && metric.isLatency === true;
-const isWriteLatency = (metric: ShownMetric): boolean => isLatency(metric) && metric.omitsFailed === 'writes';
+export const isWriteLatency = (metric: ShownMetric): boolean => isLatency(metric) && metric.omitsFailed === 'writes';
 const countsFailures = ({ covers }: ShownMetric): boolean => covers !== undefined && covers !== 'lost_writes';
 
 /** The metrics that each doubt can have changed. */

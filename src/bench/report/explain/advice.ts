@@ -95,12 +95,8 @@ export function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, t
   return sentences;
 }
 
-/**
- * Says what happens to a write if too few replicas are up. A database that `waits for a time` commits the write anyway after its timeout.
- * `min_replicas` is Redis' setting `min-replicas-to-write`.
- */
+/** Says what happens to a write if too few replicas are up. `min_replicas` is Redis' setting `min-replicas-to-write`. */
 export function withoutQuorumClause(store: MeasuredStore, { primary }: Topology): string {
-  if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits succeed unprotected, at the latest after the timeout';
   const clause = descriptorOf(store)?.advice.withoutQuorum ?? 'writes fail';
   return primary.min_replicas === undefined ? clause : `the server refuses writes (min-replicas-to-write), or ${clause}`;
 }

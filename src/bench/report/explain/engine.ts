@@ -23,8 +23,8 @@ export function explainRowLocks({ measured, result, name }: SweepFacts): string 
   );
 }
 
-/** Returns the fixed remarks that the description of a database has about its unexpected behaviour; null if it has none. */
+/** Returns the remarks that the description of a database has about its unexpected behaviour; null if it has none. */
 export function explainSurprises({ result }: SweepFacts): string | null {
-  const surprises = descriptorOf(result.cluster.store)?.report.surprises ?? [];
+  const surprises = descriptorOf(result.cluster.store)?.report.surprises(result.cluster.engine?.settings ?? {}) ?? [];
   return surprises.length === 0 ? null : surprises.join(' ');
 }

@@ -12,6 +12,7 @@ import {
   describeConditions,
   differingConditions,
   sharedConditions,
+  shownConditions,
 } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase, RunEvent } from '../../analysis/schemas/result-schema.ts';
@@ -128,8 +129,8 @@ export function labelledConditions(loads: readonly LabelledLoad[]): ConditionNam
 }
 
 /** A swept value is shown as it was written. */
-export function conditionIn({ swept, conditions }: LabelledLoad, name: ConditionName): string | null | undefined {
-  return swept[name] ?? conditions[name];
+export function conditionIn(load: LabelledLoad, name: ConditionName): string | null | undefined {
+  return load.swept[name] ?? shownConditions(load)[name];
 }
 
 type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'>;

@@ -17,7 +17,7 @@ import {
   sharedConditions,
 } from '../../analysis/conditions.ts';
 import { isDisturbed, type Run } from '../../analysis/loads.ts';
-import { canChange } from '../../analysis/metrics/marks.ts';
+import { canChange, isWriteLatency } from '../../analysis/metrics/marks.ts';
 import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
 import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
@@ -182,11 +182,10 @@ function matrixSubject({ metric, heading }: LoadColumn): string {
 /** Explains the marks that these columns have, and no others. With `failures`, it also says why writes failed. */
 function notesOn(columns: readonly LoadColumn[], lines: readonly Line[], failures: boolean): string[] {
   const metrics = columns.flatMap(({ metric }) => metric ?? []);
-  const hasMean = metrics.includes(rowMetric('mean'));
   const withShownCaveats = (row: Row): Row => withCaveatsWhere(row, ({ code }) => metrics.some((metric) => canChange(code, metric)));
   const sweeps = sweepsOf(lines).map((sweep) => ({ ...sweep, results: sweep.results.map(withShownCaveats) }));
-  const hasLatency = metrics.some((metric) => canChange('failed_writes', metric));
-  return [...sweepNotes(sweeps, { failures, rowLocks: hasMean, countsRows: true }), ...(hasLatency ? meanNotes(lines) : [])];
+  const hasLatency = metrics.some(isWriteLatency);
+  return [...sweepNotes(sweeps, { failures, rowLocks: hasLatency, countsRows: true }), ...(hasLatency ? meanNotes(lines) : [])];
 }
 
 /** Returns null if no load has phases. */
@@ -200,7 +199,7 @@ export function phasesTable(run: Run): TitledTable | null {
   const labels = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(labelledConditions(loads), lines)];
   return {
     title: 'Phases, with the latency in ms',
-    table: tableOfLines([...labels, ...values], lines, [startNote(loads), ...meanNotes(lines)]),
+    table: tableOfLines([...labels, ...values], lines, [startNote(loads), ...rowLockNotes(sweepsOf(lines)), ...meanNotes(lines)]),
   };
 }
 
@@ -328,8 +327,12 @@ function stepLines(loads: readonly LabelledLoad[], inColumns: readonly Condition
 export function sweepNotes(sweeps: readonly BenchResult[], { failures = true, rowLocks = true, countsRows = false } = {}): string[] {
   const all = sweeps.map(analyseSweep);
   const causes = failures ? explainFailures({ rows: all.flatMap(({ rows }) => rows) }) : null;
-  const notes = [...new Set(rowLocks ? all.map(explainRowLocks) : []), causes, ...explainCaveats(all, { countsRows })];
+  const notes = [...(rowLocks ? rowLockNotes(sweeps) : []), causes, ...explainCaveats(all, { countsRows })];
   return notes.filter((note) => note !== null);
+}
+
+function rowLockNotes(sweeps: readonly BenchResult[]): string[] {
+  return [...new Set(sweeps.flatMap((sweep) => explainRowLocks(analyseSweep(sweep)) ?? []))];
 }
 
 /** For a load with phases, `meanNotes` explains the long failures, so its rows lose that caveat. */

@@ -7,7 +7,14 @@
  */
 
 import { list } from '../../../lib/text.ts';
-import { type ConditionName, type Conditions, describeConditions, differingConditions, pickConditions } from '../../analysis/conditions.ts';
+import {
+  type ConditionName,
+  type Conditions,
+  describeConditions,
+  differingConditions,
+  pickConditions,
+  shownConditions,
+} from '../../analysis/conditions.ts';
 import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import { plainValue } from '../../analysis/metrics/row-metric.ts';
@@ -206,7 +213,8 @@ function labelColumns(rows: readonly StaleRow[]): StaleColumn[] {
     columns.push({ heading: 'read at', isLabel: true, value: ({ measured }) => readNodesText(measured) });
   const quorums: ConditionName[] = rows.some(({ measured }) => readQuorumOf(measured) > 1) ? ['quorum', 'read_quorum'] : ['quorum'];
   const others = differingConditions(rows).filter((name) => !quorums.includes(name));
-  for (const name of [...others, ...quorums]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
+  for (const name of [...others, ...quorums])
+    columns.push(conditionColumn(name, (row) => (name in row.swept ? row.conditions : shownConditions(row))[name]));
   return columns;
 }
 
@@ -221,8 +229,9 @@ export function staleSections(result: RunResult): ReportSection[] {
   });
 }
 
-function curveChart({ measured, conditions }: StaleRow): Chart | null {
-  const frame = { metric: STALE_SHARE, cluster: describeConditions(conditions).join(' · ') };
+function curveChart(row: StaleRow): Chart | null {
+  const { measured } = row;
+  const frame = { metric: STALE_SHARE, cluster: describeConditions(shownConditions(row)).join(' · ') };
   return staleCurvesChart(`${slug(measured.name)}-stale-reads`, [{ reads: measured, label: '' }], frame);
 }
 

@@ -6,7 +6,7 @@
  */
 
 import { traitsOf } from '../../../traits/traits.ts';
-import { differingConditions } from '../../analysis/conditions.ts';
+import { differingConditions, shownConditions } from '../../analysis/conditions.ts';
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { isDisturbed } from '../../analysis/loads.ts';
 import { toMeasurement } from '../../analysis/metrics/measurement.ts';
@@ -100,7 +100,7 @@ function lagNode({ lag }: DetailedRow): string | null {
 function labelColumns(sweep: BenchResult): DetailsColumn[] {
   const others = differingConditions(sweep.results).filter((name) => name !== sweep.sweep.parameter);
   const columns = others.map((name): DetailsColumn => {
-    const label = conditionColumn(name, ({ conditions }: DetailedRow) => conditions[name]);
+    const label = conditionColumn(name, (row: DetailedRow) => shownConditions(row)[name]);
     return name === 'quorum' ? label : { ...label, priority: 'medium' };
   });
   return [{ ...sweptHeading(sweep), value: ({ value }) => value }, ...columns];

@@ -4,8 +4,12 @@
  */
 
 import { cpus } from 'node:os';
+import type { ClusterState } from '../../../cluster/state/cluster-state.ts';
+import { clusterPaths } from '../../../cluster/state/paths.ts';
+import { readState } from '../../../cluster/state/state-file.ts';
 import { host } from '../../../io/host/host.ts';
 import type { CpuQuota } from '../../../io/host/types.ts';
+import { sameProcess } from '../../../io/process.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NodeStatus } from '../../../store/api/api.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
@@ -14,7 +18,7 @@ export interface MachineTimes {
   readonly atMs: Ms;
   /** Working time of all processors since the start of the machine. */
   readonly busyMs: Ms;
-  /** Working time of the load generator, and of each node that answered. */
+  /** Working time of the load generator, and of each node that answered, or each process of a database. */
   readonly ownMs: ReadonlyMap<string, Ms>;
   /** The CPU limit of the container in which this process and the nodes run; null without one. */
   readonly quota: CpuQuota | null;
@@ -28,11 +32,44 @@ const GENERATOR = 'load generator';
 
 /** `statuses` are those that kvctl's own nodes on this machine have just reported. */
 export function readMachineTimes(statuses: readonly NodeStatus[]): MachineTimes {
-  const loops = statuses.map(({ node, loop }) => [node, loop.cpu_user_ms + loop.cpu_system_ms] as const);
+  return readTimesWith(statuses.map(({ node, loop }) => [node, loop.cpu_user_ms + loop.cpu_system_ms]));
+}
+
+/**
+ * The same for a database that runs as processes. Its gateway and its servers count as kvctl's own, each with the processes that it has
+ * started. Returns null if the system does not tell their times.
+ */
+export function readMachineTimesOfDatabase(clusterName: string): MachineTimes | null {
+  const { gateway, nodes = [] } = readStateIfPossible(clusterName) ?? {};
+  if (gateway === undefined) return null;
+  const servers = nodes.flatMap(({ pid, start_time: startTime }) =>
+    pid === null || startTime === null ? [] : { pid, start_time: startTime },
+  );
+  const times: [string, Ms][] = [];
+  for (const identity of [gateway, ...servers]) {
+    const ms = host.processorTimeOfTree(identity.pid);
+    // A server that is down has no time. If it has died since the last reading, `othersBusyBetween` detects that.
+    if (sameProcess(identity) === null) continue;
+    if (ms === null) return null;
+    times.push([`${identity.pid}`, ms]);
+  }
+  return readTimesWith(times);
+}
+
+/** A damaged state file must not end the run here. */
+function readStateIfPossible(clusterName: string): ClusterState | null {
+  try {
+    return readState(clusterPaths(clusterName));
+  } catch {
+    return null;
+  }
+}
+
+function readTimesWith(ofCluster: readonly (readonly [string, Ms])[]): MachineTimes {
   const { user, system } = process.cpuUsage();
   const busyMs = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
   const quota = host.cpuQuota();
-  return { atMs: performance.now(), busyMs, quota, ownMs: new Map([[GENERATOR, (user + system) / 1000], ...loops]) };
+  return { atMs: performance.now(), busyMs, quota, ownMs: new Map([[GENERATOR, (user + system) / 1000], ...ofCluster]) };
 }
 
 /** Returns the fraction of the processors that other programs used; null if that is unknown, as when a node died or started meanwhile. */

@@ -4,6 +4,7 @@ import { until } from '../../../../io/wait.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../../../store/api/api.ts';
+import { catchUpLimitMs } from '../../../../traits/database-settings.ts';
 import { EPOCH_SIZE } from '../engine.ts';
 import { tryWithin } from '../try-within.ts';
 import type { Assessment } from './assessment.ts';
@@ -139,8 +140,8 @@ async function awaitFollowers(context: GatewayContext, nodes: number[]): Promise
   const { leadership, replicas, servers, network, readings, config, time } = context;
   const { roles, linkGeneration } = leadership;
   // A standby changes to the new primary only when it has applied the log of the old one.
-  const withinMs =
-    FOLLOW_MS + readings.replayDelayMs(config.settings) + Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
+  const delayMs = Math.max(0, ...nodes.map((node) => network.delayOf(node, roles.primary)));
+  const withinMs = catchUpLimitMs(FOLLOW_MS, { delayMs, replayMs: readings.replayDelayMs(config.settings) });
   const follows = async (node: number): Promise<boolean> => {
     const seen = replicas.isStreaming(node, linkGeneration) ? await servers.tryObserve(node) : null;
     return seen?.isComplete === true && seen.isStreaming;
