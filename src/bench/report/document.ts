@@ -46,6 +46,8 @@ export interface Headline {
 
 export interface TonedLine {
   readonly text: string;
+  /** What the web page shows of a verdict whose `text` also says what to add to the scenario file. */
+  readonly onPage?: string;
   readonly tone?: 'good' | 'bad' | 'doubtful';
 }
 

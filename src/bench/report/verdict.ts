@@ -27,7 +27,9 @@ export const VERDICT_TONES = {
 } as const;
 
 export function verdictLine(result: RunResult): TonedLine {
-  return { text: withVerdict(result.verdict, reasonWithRemarks(result)), tone: VERDICT_TONES[result.verdict] };
+  const line = { text: withVerdict(result.verdict, reasonWithRemarks(result)), tone: VERDICT_TONES[result.verdict] };
+  const advice = expectAdvice(result);
+  return advice === null ? line : { ...line, text: `${line.text}; ${advice}`, onPage: line.text };
 }
 
 /** Returns a line like `ok: …`. The verdict `threshold` is shown as "not as expected", because scenario files speak of expectations. */
@@ -103,19 +105,17 @@ function shownReason(result: RunResult): string {
       return `the latencies that are marked ${CAVEAT_MARK} are not reliable${next}`;
     }
     case 'failed_writes':
-      if (isScenario(result)) return reasonWithExpectLine(result, deciding);
       return hasFailureCodes(result) ? 'writes failed; the reason is below the latency table' : result.reason;
-    case 'lost_writes':
-    case 'failed_reads':
-    case 'dropped_requests':
-      return isScenario(result) ? reasonWithExpectLine(result, deciding) : result.reason;
     default:
       return result.reason;
   }
 }
 
-function reasonWithExpectLine(result: RunResult, findings: readonly Finding[]): string {
-  return `${result.reason}; to expect that, add\n  ${expectLine(result, findings)}`;
+/** Returns null unless a threshold of the scenario could accept the deciding findings. */
+function expectAdvice(result: RunResult): string | null {
+  const deciding = decidingFindings(result.findings ?? []);
+  const canBeExpected = isScenario(result) && deciding[0] !== undefined && coveringMetric(deciding[0].kind) !== undefined;
+  return canBeExpected ? `to expect that, add\n  ${expectLine(result, deciding)}` : null;
 }
 
 /** Returns the line of a scenario file that covers these findings, which are of one kind. */

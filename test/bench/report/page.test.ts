@@ -106,6 +106,14 @@ test('the page names the faults of `after` once, and Markdown still has them at 
   expect(occurrences(reportMarkdown(document, false), 'After each row: kill n1')).toBe(2);
 });
 
+test('the advice on `expect` is not part of the page', () => {
+  const finding = { kind: 'failed_writes', step: 'one quorum=3', row: 'one quorum=3', text: '1 of 10 writes failed', count: 1 } as const;
+  const failed = (): Partial<RunResult> => ({ verdict: 'inconclusive', reason: finding.text, findings: [finding] });
+  const { page, document } = reportOf({ sweeps: [singleLoad('one', SMALL)] }, failed);
+  expect(document.verdict?.text).toContain('expect: { one: [failed>0] }');
+  expect(page).toContain('>inconclusive: 1 of 10 writes failed</p>');
+});
+
 test('the title of a table has only the conditions that the line of conditions lacks', () => {
   const { unfolded } = reportOf({ sweeps: [sweep()], marks: FAULTS }, withMetrics('rate'));
   expect(unfolded).toContain('<h2>Throughput: 10 writes per quorum</h2>');

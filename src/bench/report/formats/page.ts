@@ -37,7 +37,7 @@ export function reportPage(whole: ReportDocument, pictures: Pictures, data: stri
     paragraph(title, 'about'),
     `<h1${headline.isBad ? ' class="bad"' : ''}>${escapeHtml(headline.text)}</h1>`,
     headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
-    verdict === null || isVerdictInHeadline ? '' : paragraph(verdict.text, verdict.tone),
+    verdict === null || isVerdictInHeadline ? '' : paragraph(verdict.onPage ?? verdict.text, verdict.tone),
     '</header>',
     '<main>',
     `<div class="first${layout}">${[...parts.map((part) => partHtml(part, pictures)), ...blocks].join('\n')}</div>`,
