@@ -19,6 +19,12 @@ export const lagSampleSchema = z.object({
     .number()
     .optional()
     .describe('by how much a peak between two polls, or after the last one, can be greater; absent if there can be none'),
+  falls: z
+    .array(z.object({ atMs: z.number(), fromLagMs: z.number(), toLagMs: z.number() }))
+    .optional()
+    .describe(
+      "how the lag has fallen since the follower's previous line: a list of `atMs`, `fromLagMs` and `toLagMs`; absent unless the trace shows it",
+    ),
 });
 export type LagSample = Document<z.infer<typeof lagSampleSchema>>;
 

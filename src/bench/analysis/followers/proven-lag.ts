@@ -30,7 +30,7 @@ export interface MissedWrite {
 }
 
 /** A write of the trace, for one follower. */
-interface TracedWrite {
+export interface TracedWrite {
   readonly node: string;
   readonly writtenMs: Ms;
   /** Null if the trace has no confirmation, because the follower still lacks the write, or got it by catching up. */
@@ -56,7 +56,7 @@ interface LagEvidence {
 }
 
 /** A poll is dated when its response arrives. So the time of a write that follows from a poll may be this much later than in the trace. */
-const POLL_TOLERANCE_MS: Ms = 100;
+export const POLL_TOLERANCE_MS: Ms = 100;
 
 /** Returns the polls, and a further sample wherever they missed the peak of a follower in a phase. */
 export function provenLag({ polls, pollMs, missedByReads, traced, writes, startsMs }: LagEvidence): LagSample[] {

@@ -9,6 +9,7 @@ import type { Sample } from '../../../store/client/sample.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import { backwardReads } from '../../analysis/followers/backward-reads.ts';
 import { type LagSample, thinLag } from '../../analysis/followers/lag.ts';
+import { withFalls } from '../../analysis/followers/lag-falls.ts';
 import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/followers/proven-lag.ts';
 import { type AcknowledgedWrite, ReadJudge } from '../../analysis/followers/staleness.ts';
 import { eventTimes } from '../../analysis/timeline.ts';
@@ -44,7 +45,7 @@ export function measureFollowers({ cluster, recorder, nowMs }: StepContext, obse
   const pollMs = Math.max(observer.longestIntervalMs, Math.round(unobservedMs ?? 0));
   const coversLoad = traced.coversLoad && unobservedMs === null;
   const lag = provenLag({ polls, pollMs, missedByReads: reads.missed, traced: { ...traced, coversLoad }, writes, startsMs });
-  return { samples: reads.samples, lag: thinLag(lag, startsMs) };
+  return { samples: reads.samples, lag: withFalls(thinLag(lag, startsMs), traced.writes) };
 }
 
 /** Moves the writes of earlier steps forward by the freezes since then, because frozen time counts in no lag. */
