@@ -32,6 +32,7 @@ const OF_CORE = [
   'test/cli/running.integration.test.ts',
   'test/cli/scenario-losses.integration.test.ts',
   'test/cli/select-cluster.integration.test.ts',
+  'test/cli/timeline.integration.test.ts',
   'test/cli/views/run.test.ts',
   'test/cli/write/read-entries.test.ts',
   'test/cluster/drivers/compose/docker.integration.test.ts',

@@ -10,6 +10,7 @@
 
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { list } from '../../lib/text.ts';
+import { exactPercent } from '../../lib/units.ts';
 import { bySettingParameter, CONDITIONS, readPlaceText } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, Row } from '../analysis/schemas/result-schema.ts';
@@ -97,10 +98,15 @@ export function nameValues(parameter: Parameter, texts: readonly string[]): stri
   if (parameter === 'quorum' && texts.every((text) => NUMBER.test(text))) return quorums(texts.map(Number));
   if (parameter === 'read_from') return list(texts.map(readPlaceText));
   const { noun, unit = '', isCount } = PARAMETERS[parameter];
-  const values = list(texts.map((text) => withoutUnit(parameter, text)));
+  const values = list(texts.map((text) => shownValue(parameter, text)));
   if (isCount) return values === '1' ? `1 ${noun.replace(/s\b/, '')}` : `${values} ${noun}`;
   const name = parameter === 'quorum' ? 'quorum' : noun;
   return unit === '' ? `${name} ${values}` : `${name} ${values} ${unit}`;
+}
+
+/** Returns a swept value as sentences, charts and matrices show it: a delay in ms, and a loss as a percentage. */
+export function shownValue(parameter: Parameter, value: string): string {
+  return parameter === 'loss' && NUMBER.test(value) ? exactPercent(Number(value)) : withoutUnit(parameter, value);
 }
 
 /** Converts a delay like `1s` to ms, because axes and sentences add that unit. Other values stay as they were written. */

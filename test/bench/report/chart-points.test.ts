@@ -172,9 +172,9 @@ describe('a matrix', () => {
   const SHADES: Readonly<Record<string, string>> = { '#FAF6F0': 'pale', '#CCCCCC': 'grey', '#FDBB84': 'light', '#A50F15': 'dark' };
 
   test.each([
-    ['failed', '0 pale, 0 pale, 0 pale, 0 pale, 0? light, 10 dark'],
+    ['failed', '0 of 10 pale, 0 of 10 pale, 0 of 10 pale, 0 of 10 pale, 0? of 10 light, 10 of 10 dark'],
     ['failed_share', '0 % pale, 0 % pale, 0 % pale, 0 % pale, 0 %? light, 100 % dark'],
-    ['lost', '- grey, 0 pale, 0 pale, - grey, 0 pale, 0 × light'],
+    ['lost', '- grey, 0 of 10 pale, 0 of 10 pale, - grey, 0 of 10 pale, 0 of 0 × light'],
   ])('of %s is a grid, in which only an exact zero without a mark is pale', (metric, cells) => {
     const drawn = valuesOf(matrix(metric).spec, 'rect').map(({ text, fill }) => `${text} ${SHADES[`${fill}`]}`);
     expect(drawn.join(', ')).toBe(cells);
@@ -213,6 +213,7 @@ test('a timeline has each request and lag at its time, the duration of a fault, 
     expect(valuesOf(writes!, 'point')).toMatchObject(sent('put'));
     expect(valuesOf(reads!, 'point')).toMatchObject(sent('get'));
     expect(valuesOf(lag!, 'line')).toMatchObject(samples.map(({ atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs })));
+    expect(valuesOf(lag!, 'circle')).toMatchObject(samples.map(({ atMs }) => ({ s: atMs / 1000, isSample: true })));
     expect(valuesOf(lag!, 'rect')).toMatchObject([{ event: 'pause n5', s: expect.closeTo(0.01), to: expect.closeTo(0.03) }]);
   }
   const domains = strips.map((strip) => JSON.stringify(strip).match(/"domain":\[[\d.,]+\]/g));

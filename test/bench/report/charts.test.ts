@@ -11,7 +11,7 @@ import { thinOut } from '../../../src/bench/report/charts/thin-out.ts';
 import { timeChart } from '../../../src/bench/report/loads/timelines.ts';
 import { CHARTS, chartsOfLab } from './chart-cases.ts';
 import { expectNamed, expectSelfContained, expectValid, stripsOf, titleText, valuesOf } from './chart-checks.ts';
-import { eventOf, makeRun, makeStale, type Story, singleLoad } from './run-fixture.ts';
+import { eventOf, makeRun, makeStale, quorumSweep, type Story, singleLoad, stepOf } from './run-fixture.ts';
 
 test.each(CHARTS)(
   '%s: every chart is a valid vega-lite specification with its data inside, a name, a title and a description',
@@ -63,7 +63,7 @@ describe('the time chart', () => {
     return timeChart(withLoads(result), input.requests)!;
   };
 
-  test('says how many failed, and draws a fault from the beginning of its action to that of its repair', () => {
+  test('says how many failed, and draws a fault from the beginning of its action until its repair is done', () => {
     const down = singleLoad('load', { failShare: () => 1, writes: 10 });
     const marks: RunEvent[] = [
       { ...eventOf('kill', 'kill n6', 700, 3000), began_ms: 200 },
@@ -71,7 +71,7 @@ describe('the time chart', () => {
     ];
     const { spec } = timeOf({ sweeps: [down, singleLoad('up')], marks });
     expect(spec['title']).toMatchObject({ text: ['10 of 110 writes failed'] });
-    expect(JSON.stringify(spec)).toContain('{"s":0.2,"to":2,');
+    expect(JSON.stringify(spec)).toContain('{"s":0.2,"to":3,');
   });
 
   test('names each kind of fault if the marks are too many for their whole texts', () => {
@@ -83,7 +83,16 @@ describe('the time chart', () => {
       eventOf('restart', 'restart n2', 700),
     ];
     const labels = valuesOf(stripsOf(timeOf({ sweeps: [singleLoad('up')], marks }))[0]!, 'text').map(({ text }) => text);
-    expect(new Set(labels)).toEqual(new Set(['', 'kill', 'pause', 'n6', 'restart', 'n2', 'up']));
+    expect(new Set(labels)).toEqual(new Set(['', 'kill', 'pause', 'n6', 'restart', 'n2', 'up quorum=3']));
+  });
+
+  test('names each load by its row, however short it is, and has no band for what prepares a row', () => {
+    const steps = ['undo', 'cluster', 'wait'].map((kind, index) => stepOf(kind, kind, 100_000 * (index + 1), 100_000 * (index + 2)));
+    const strip = stripsOf(timeOf({ sweeps: [quorumSweep({ name: 'sweep', writes: 10 })], steps }))[0]!;
+    const labels = valuesOf(strip, 'text');
+    expect(labels.map(({ text }) => text)).toEqual([...[1, 2, 3, 4, 5].map((quorum) => `sweep quorum=${quorum}`), 'wait']);
+    expect(new Set(labels.map(({ top }) => top)).size).toBe(6);
+    expect(valuesOf(strip, 'rect')).toHaveLength(6);
   });
 
   test('says when its axis is logarithmic', () => {

@@ -95,7 +95,10 @@ const CONFIG = {
   axisX: { grid: false, labelOverlap: 'greedy', labelSeparation: 4, labelFlush: false },
   // The title of a vertical axis stands above it, so that it is read from left to right.
   axisY: { titleAngle: 0, titleAlign: 'left', titleAnchor: 'start', titleBaseline: 'bottom', titleX: 0, titleY: -10 },
-  legend: { title: null, labelFontSize: FONT_SIZE, labelColor: COLORS.text, labelLimit: 0, symbolOpacity: 1, rowPadding: 2, offset: 10 },
+  legend: {
+    ...{ title: null, titleFontSize: FONT_SIZE, titleFontWeight: 'normal', titleColor: COLORS.quiet, titleLimit: 0 },
+    ...{ labelFontSize: FONT_SIZE, labelColor: COLORS.text, labelLimit: 0, symbolOpacity: 1, rowPadding: 2, offset: 10 },
+  },
   text: { fontSize: FONT_SIZE, color: COLORS.text },
 };
 

@@ -20,6 +20,26 @@ export function lineColor(index: number): string {
   return LINE_COLORS[index % LINE_COLORS.length] as string;
 }
 
+/** For the bars of a group that has more than the colours of lines. They are from the palette "muted" of P. Tol. */
+const FURTHER_COLORS = ['#882255', '#332288', '#999933', '#AA4499', '#117733'] as const;
+
+/** Replaces each colour that occurs for the second time by an unused one. Bars need that, because only their colours identify them. */
+export function distinctColors(wanted: readonly string[]): string[] {
+  const palette = [...LINE_COLORS, ...FURTHER_COLORS];
+  const used = new Set(wanted);
+  const unused = (index: number): string => {
+    // Each further round through the palette is paler.
+    const color = paler(palette[index % palette.length] as string, 1 / (1 + Math.floor(index / palette.length)));
+    return used.has(color) ? unused(index + 1) : color;
+  };
+  return wanted.map((color, index) => {
+    if (wanted.indexOf(color) === index) return color;
+    const other = unused(0);
+    used.add(other);
+    return other;
+  });
+}
+
 /** The least contrast of text that WCAG 2 allows. */
 const MIN_CONTRAST = 4.5;
 
@@ -29,7 +49,16 @@ export function textColor(color: string): string {
 }
 
 export function darker(color: string, factor = 0.45): string {
-  const digits = channelsOf(color).map((channel) => Math.floor(factor * channel).toString(16));
+  return withChannels(color, (channel) => factor * channel);
+}
+
+/** Returns how the colour looks on white with this opacity. */
+export function paler(color: string, opacity: number): string {
+  return withChannels(color, (channel) => 255 - opacity * (255 - channel));
+}
+
+function withChannels(color: string, change: (channel: number) => number): string {
+  const digits = channelsOf(color).map((channel) => Math.floor(change(channel)).toString(16));
   return `#${digits.map((each) => each.padStart(2, '0')).join('')}`.toUpperCase();
 }
 

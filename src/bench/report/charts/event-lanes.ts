@@ -6,11 +6,11 @@
  */
 import { type EventKind, TRAITS } from '../../../cluster/model/action.ts';
 import { shortened } from '../../../lib/text.ts';
-import type { RunEvent } from '../../analysis/schemas/result-schema.ts';
+import type { DatedEvent } from '../events-in-order.ts';
 import { widthOf } from './chart.ts';
 
 export interface PlacedEvent {
-  readonly event: RunEvent;
+  readonly event: DatedEvent;
   readonly label: string;
   readonly lane: number;
   /** Left end of the label, in px. */
@@ -25,8 +25,8 @@ const MAX_LANES_OF_KIND = 3;
 const MAX_LABEL_LENGTH = 44;
 
 /** Takes the events in the order of their times, on an axis that is `width` px long and ends at `endMs`. */
-export function placeEvents(events: readonly RunEvent[], endMs: number, width: number): PlacedEvent[] {
-  const place = (some: readonly RunEvent[], labelOf: (event: RunEvent) => string, maxLanes: number): PlacedEvent[] | null => {
+export function placeEvents(events: readonly DatedEvent[], endMs: number, width: number): PlacedEvent[] {
+  const place = (some: readonly DatedEvent[], labelOf: (event: DatedEvent) => string, maxLanes: number): PlacedEvent[] | null => {
     const labels = some.map((event) => shortened(labelOf(event), MAX_LABEL_LENGTH - 1));
     const spans = some.map(({ at_ms: atMs, until_ms: untilMs }, i) => ({
       from: (atMs / endMs) * width,
@@ -34,7 +34,7 @@ export function placeEvents(events: readonly RunEvent[], endMs: number, width: n
       labelWidth: 0.9 * widthOf(labels[i] as string) + 8,
     }));
     const placed = assignLanes(spans, width, maxLanes).flatMap(({ lane, labelFrom }, i) =>
-      lane === null ? [] : { event: some[i] as RunEvent, label: labels[i] as string, lane, labelFrom },
+      lane === null ? [] : { event: some[i] as DatedEvent, label: labels[i] as string, lane, labelFrom },
     );
     return placed.length === some.length ? placed : null;
   };
@@ -52,9 +52,9 @@ export function placeEvents(events: readonly RunEvent[], endMs: number, width: n
 }
 
 /** Leaves out the actions that only end a fault, as `restart` ends `kill`, because the end of the fault's bar shows them. */
-function withoutRecoveries(events: readonly RunEvent[]): RunEvent[] {
-  const recovers = (action: RunEvent, fault: RunEvent): boolean =>
-    fault.until_ms === action.at_ms && (TRAITS[fault.kind as EventKind]?.endedBy ?? []).includes(action.kind as EventKind);
+function withoutRecoveries(events: readonly DatedEvent[]): DatedEvent[] {
+  const recovers = (action: DatedEvent, fault: DatedEvent): boolean =>
+    fault.until_ms === action.doneMs && (TRAITS[fault.kind as EventKind]?.endedBy ?? []).includes(action.kind as EventKind);
   return events.filter((event) => event.until_ms !== null || !events.some((fault) => recovers(event, fault)));
 }
 

@@ -5,6 +5,7 @@
 import { type ChartSpec, COLOR, FONT_SIZE, LINE_HEIGHT, type Size, TEXT, widthOf } from './chart.ts';
 import { COLORS, textColor } from './colors.ts';
 import { CROSS, type Datum } from './point.ts';
+import { positionText, type XAxis } from './x-axis.ts';
 
 interface Area extends Size {
   /** The value at the upper edge. */
@@ -26,6 +27,8 @@ interface Label {
 const MAX_VALUES = 8;
 /** Distance between a name and the end of its line. */
 const NAME_GAP = 12;
+/** The title of the names may always take this width beside the lines. */
+const TITLE_ROOM = 90;
 /** Distance between the crosses of several lines at one position. */
 const CROSS_PITCH = 12;
 /** Distance between the middle of a cross and the bottom of the plot. */
@@ -57,7 +60,11 @@ export function heightForNames(data: readonly Datum[]): number {
   return (namedCurves(data).length + 1) * LINE_HEIGHT;
 }
 
-export function lineLabels(data: readonly Datum[], area: Area): ChartSpec[] {
+export function lineLabels(
+  data: readonly Datum[],
+  area: Area,
+  { xAxis, namesTitle }: { xAxis: XAxis; namesTitle: string | undefined },
+): ChartSpec[] {
   const isLeft = areNamesLeft(data, area);
   const curves = namedCurves(data);
   const ends = curves.map((curve) => endOf(curve, isLeft));
@@ -72,7 +79,7 @@ export function lineLabels(data: readonly Datum[], area: Area): ChartSpec[] {
   const nameOf = ({ name, line, text, x, y, role }: Datum): string => {
     if (hasOwnLabels) return name;
     const endsEarly = role === 'main' && y !== null && Math.abs(area.toPx(x) - edge) > NAME_GAP;
-    const value = endsEarly ? `${text} at ${x}` : text;
+    const value = endsEarly ? `${text} at ${positionText(x, xAxis)}` : text;
     // Without the colon, the value would be mistaken for a part of a name like `quorum 2`.
     if (line !== '') return `${name}: ${value}`;
     return curves.length > 1 ? `${name} ${value}` : value;
@@ -92,7 +99,23 @@ export function lineLabels(data: readonly Datum[], area: Area): ChartSpec[] {
     );
     return [...free, ...crossed];
   });
-  return textLayers(withRoom([...names, ...crosses], places));
+  const title = namesTitle === undefined ? [] : [titleAbove(names, namesTitle, curves, area)];
+  return textLayers(withRoom([...title, ...names, ...crosses], places));
+}
+
+/** Returns the title of the names. A long one reaches into the plot instead of widening the chart, and rises until no curve crosses it. */
+function titleAbove(names: readonly Label[], text: string, curves: readonly (readonly Datum[])[], area: Area): Label {
+  const highest = names.reduce((a, b) => (b.middle < a.middle ? b : a));
+  const room = Math.max(TITLE_ROOM, ...names.map((name) => widthOf(name.text)));
+  let title: Label = { ...highest, text, color: COLORS.quiet, weight: 'normal', middle: highest.middle - LINE_HEIGHT };
+  if (widthOf(text) > room) {
+    const isRight = highest.align === 'left';
+    title = { ...title, left: highest.left + (isRight ? room : -room), align: isRight ? 'right' : 'left' };
+  }
+  while (curves.some((curve) => isCrossed(title, curve, area))) title = { ...title, middle: title.middle - LINE_HEIGHT / 2 };
+  // The title of the vertical axis stands above the left half of the plot.
+  const meetsAxisTitle = title.middle < 0 && extentOf(title).to > 0 && extentOf(title).from < area.width / 2;
+  return meetsAxisTitle ? { ...title, middle: -2 * LINE_HEIGHT } : title;
 }
 
 /** Returns the places at which the value of a point can stand, the best first. */

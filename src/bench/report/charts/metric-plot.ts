@@ -1,12 +1,14 @@
 /** Turns a metric of rows into a plot, with a line for each sweep. The values and their marks are those of `readMetric`. */
+import { list } from '../../../lib/text.ts';
 import { type Measurement, toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { SAME_MODEL } from '../../analysis/metrics/noise.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { slug } from '../format.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
+import { differenceNouns, type Line } from './line-names.ts';
 import type { Plot } from './plot.ts';
-import { failuresIn, type Point } from './point.ts';
+import { failuresIn, type Point, totalIn } from './point.ts';
 
 type AxisName = keyof typeof PARAMETERS;
 
@@ -16,7 +18,9 @@ export type PlottedRow = SweptRow & { readonly measurement?: Measurement };
 /** The rows that share a horizontal axis. */
 export interface PlottedLines {
   readonly parameter: AxisName;
-  readonly lines: readonly { readonly label: string; readonly rows: readonly PlottedRow[] }[];
+  readonly lines: readonly (Line & { readonly rows: readonly PlottedRow[] })[];
+  /** Replaces the title of the parameter's axis. */
+  readonly axisTitle?: string;
   /** Ends the title, like ` in "crash"`, if the run has loads of other steps, too. */
   readonly place?: string;
   /** The conditions, and then a line for the faults of each step. */
@@ -41,18 +45,30 @@ export function metricPlot(plotted: PlottedLines, metric: RowMetric, minor: read
     title: `${metric.title} by ${PARAMETERS[parameter].noun}${place}`,
     subtitle,
     metric: metric === MEAN ? { ...MEAN, axis: 'latency of a write' } : metric,
-    xAxis: { title: PARAMETERS[parameter].axis },
+    lines,
+    xAxis: { title: plotted.axisTitle ?? PARAMETERS[parameter].axis, isFraction: parameter === 'loss' },
     points: [...pointsOf(metric, 'main'), ...minor.flatMap((shown) => pointsOf(shown, 'minor')), ...model],
   };
 }
 
-/** A row without a value has a point only in a main curve, which also has the intervals and the crosses. */
+/** Returns the plot of a metric as a grid, whose title names the parameters of its rows and of its columns. */
+export function metricGrid(plotted: PlottedLines, metric: RowMetric): Plot {
+  const { parameter, lines, place = '' } = plotted;
+  return { ...metricPlot(plotted, metric), form: 'grid', title: `${metric.title} by ${gridNouns(lines, parameter)}${place}` };
+}
+
+export function gridNouns(lines: readonly Line[], parameter: AxisName): string {
+  return list([...differenceNouns(lines), PARAMETERS[parameter].noun]);
+}
+
+/** Returns a point for each row. Only a main curve has the intervals and the crosses. */
 export function rowPoints(rows: readonly PlottedRow[], metric: RowMetric, role: Point['role'], line = ''): Point[] {
-  return rows.flatMap((row) => {
+  return rows.map((row) => {
     const measurement = row.measurement ?? toMeasurement(row);
-    const point = { line, measure: metric.heading, role, x: row.x, found: readMetric(metric, measurement) };
-    if (role !== 'main') return point.found === null ? [] : point;
-    return { ...point, interval: metric === MEAN && point.found ? row.ci95_ms : null, failures: failuresIn(measurement, metric) };
+    const point = { line, measure: metric.heading, role, x: row.x, row: row.row, found: readMetric(metric, measurement) };
+    if (role !== 'main') return point;
+    const interval = metric === MEAN && point.found ? row.ci95_ms : null;
+    return { ...point, interval, failures: failuresIn(measurement, metric), total: totalIn(measurement, metric) };
   });
 }
 
@@ -67,12 +83,18 @@ function modelPoints({ lines }: PlottedLines): Point[] {
     const models = same.map((row) => row.model_ms ?? Number.NaN);
     return same.length === 1 || Math.max(...models) - Math.min(...models) <= SAME_MODEL * Math.max(...models);
   });
-  const rows = isShared ? (lines[0]?.rows ?? []).filter((row) => row.avg_latency_ms !== null) : [];
+  if (!isShared) return [];
+  const rows = (lines[0]?.rows ?? []).map((row) => byPosition.get(row.x)?.find((each) => each.avg_latency_ms !== null) ?? row);
   // A database may keep a table row locked while a commit waits. `row_locks_ms` is the estimated wait for such locks.
-  const withLocks = rows.flatMap(({ x, model_ms: modelMs, row_locks_ms: locksMs }): Point[] =>
-    locksMs === undefined ? [] : [{ line: '', measure: 'with row locks', role: 'model', x, found: { value: (modelMs ?? 0) + locksMs } }],
+  const withLocks = rows.map(({ x, row, model_ms: modelMs, row_locks_ms: locksMs }): Point => {
+    const found = locksMs === undefined ? null : { value: (modelMs ?? 0) + locksMs };
+    return { line: '', measure: 'with row locks', role: 'model', x, row, found };
+  });
+  // The model has a gap where no write succeeded.
+  const hasLatency = (position: Point['x']): boolean => rows.some(({ x, avg_latency_ms: meanMs }) => x === position && meanMs !== null);
+  return [...rowPoints(rows, rowMetric('model'), 'model'), ...withLocks].map((point) =>
+    hasLatency(point.x) ? point : { ...point, found: null },
   );
-  return [...rowPoints(rows, rowMetric('model'), 'model'), ...withLocks];
 }
 
 /** Returns true for failed requests and lost writes. A matrix of these is mostly zeros, so its lines would cover each other. */

@@ -10,14 +10,16 @@ import type { ShownMetric } from '../../analysis/metrics/metric.ts';
 import { numberText } from '../format.ts';
 import { markSigns, valueText } from '../metric-text.ts';
 import { type Caption, type ChartSpec, COLOR, FONT_SIZE, type Panel, type Size, TEXT, widthOf } from './chart.ts';
-import { COLORS, darker, lineColor } from './colors.ts';
+import { COLORS, darker, distinctColors, lineColor, paler } from './colors.ts';
 import { areNamesLeft, barLabels, heightForNames, lineLabels } from './labels.ts';
+import { type Line, lineNames } from './line-names.ts';
 import { CROSS, crossLegend, type Datum, hasSign, isExactZero, type Point, shapeOf, signLegend } from './point.ts';
-import { shortLabels } from './short-labels.ts';
-import { bandAxis, numberAxis, type XAxis } from './x-axis.ts';
+import { bandAxis, numberAxis, positionText, type XAxis } from './x-axis.ts';
 
 export interface Plot extends Pick<Caption, 'title' | 'subtitle'>, Partial<Pick<Caption, 'legend' | 'alt'>> {
   readonly points: readonly Point[];
+  /** What the lines of the points stand for. By default, only their labels are known. */
+  readonly lines?: readonly Line[];
   /** Names the vertical axis, and decides how the values are written. */
   readonly metric: ShownMetric;
   readonly xAxis: XAxis;
@@ -27,8 +29,9 @@ export interface Plot extends Pick<Caption, 'title' | 'subtitle'>, Partial<Pick<
   readonly top?: number;
 }
 
-/** Longest name of a line, in characters. */
-const MAX_NAME = 28;
+/** A plot with the title of the names of its lines, if these are values. */
+type NamedPlot = Plot & { readonly namesTitle: string | undefined };
+
 /** The colours of the thin curves of a single line. */
 const MINOR_COLORS: Readonly<Record<string, string>> = { median: '#009E73', p95: '#B0578A', p99: COLORS.quiet };
 
@@ -36,8 +39,14 @@ export function plot(input: Plot): Panel {
   const { title, subtitle, metric } = input;
   const isNumeric = input.points.every(({ x }) => typeof x === 'number');
   const form = input.form ?? (isNumeric && metric.unit !== 'count' ? 'lines' : 'bars');
-  const points = input.points.filter(({ role }) => role !== 'run' || form === 'lines');
-  const data = tableOf(points, metric, isNumeric);
+  const pieces = piecesOf(input.points);
+  const all = form === 'grid' ? withEmptyCells(input.points) : input.points;
+  // A missing value is only a gap, unless it is a result or has a cross.
+  const isShown = ({ role, found, failures }: Point): boolean => found !== null || role === 'main' || failures !== undefined;
+  const points = all.filter((point) => isShown(point) && (point.role !== 'run' || form === 'lines'));
+  const labels = [...new Set(points.map(({ line }) => line))].filter((line) => line !== '');
+  const { names, title: namesTitle } = lineNames(labels.map((label) => input.lines?.find((line) => line.label === label) ?? { label }));
+  const data = tableOf(points, metric, { isNumeric, labels, names, pieces });
   const draw = { lines: drawLines, bars: drawBars, grid: drawGrid }[form];
   const legend = [
     ...(data.some(({ role }) => role === 'run') ? ['faint lines: the single runs'] : []),
@@ -53,23 +62,60 @@ export function plot(input: Plot): Panel {
     ...crossLegend(points),
     ...(form !== 'lines' && points.some(({ found }) => found === null) ? ['- not measured'] : []),
   ];
-  return { title, subtitle, legend, points, alt: input.alt ?? describe(input), draw: (size) => draw(data, size, input) };
+  return {
+    title,
+    subtitle,
+    legend,
+    points,
+    alt: input.alt ?? describe(input),
+    draw: (size) => draw(data, size, { ...input, points, namesTitle }),
+  };
 }
 
-function describe({ points, metric, xAxis: { unit = '' } }: Plot): string {
+/** A grid has a cell for each line and position, also if that combination did not run. */
+function withEmptyCells(points: readonly Point[]): Point[] {
+  const results = points.filter(({ role }) => role === 'main');
+  const positions = [...new Set(results.map(({ x }) => x))];
+  const empty = [...Map.groupBy(results, ({ line }) => line)].flatMap(([line, ofLine]) => {
+    const lacking = positions.filter((x) => !ofLine.some((point) => point.x === x));
+    return lacking.map((x): Point => ({ line, measure: ofLine[0]?.measure ?? '', role: 'main', x, found: null }));
+  });
+  return [...points, ...empty];
+}
+
+type Piece = Pick<Datum, 'piece' | 'isAlone'>;
+
+/** Divides each curve at its missing values, and returns the piece of each measured point. */
+function piecesOf(points: readonly Point[]): Map<Point, Piece> {
+  const curves = Map.groupBy(points, ({ line, measure, role, run }) => JSON.stringify([line, measure, role, run]));
+  const entries = [...curves.values()].flatMap((curve) => {
+    const { gaps = [], measured = [] } = Object.groupBy(curve, ({ found }) => (found === null ? 'gaps' : 'measured'));
+    const pieces = Map.groupBy(measured, ({ x }) => gaps.filter((gap) => gap.x < x).length);
+    return [...pieces].flatMap(([piece, ofPiece]) => ofPiece.map((point) => [point, { piece, isAlone: ofPiece.length === 1 }] as const));
+  });
+  return new Map(entries);
+}
+
+function describe({ points, metric, xAxis }: Plot): string {
   const results = points.filter(({ role }) => role === 'main');
   const lines = [...Map.groupBy(results, ({ line }) => line)].map(([line, ofLine]) => {
     const values = ofLine.flatMap(({ found, x }) =>
-      found === null ? [] : `${valueText(metric, found)}${markSigns(found)} at ${x}${unit}`,
+      found === null ? [] : `${valueText(metric, found)}${markSigns(found)} at ${positionText(x, xAxis)}${xAxis.unit ?? ''}`,
     );
     return `${line} ${values.length === 0 ? 'not measured' : list(values)}`.trim();
   });
   return `${metric.title}: ${lines.join('; ') || 'not measured'}.`;
 }
 
-function tableOf(points: readonly Point[], metric: ShownMetric, isNumeric: boolean): Datum[] {
-  const lines = [...new Set(points.map(({ line }) => line))].filter((line) => line !== '');
-  const names = shortLabels(lines, MAX_NAME);
+interface Arrangement {
+  readonly isNumeric: boolean;
+  /** The labels of the lines, and their names in the same order. */
+  readonly labels: readonly string[];
+  readonly names: readonly string[];
+  readonly pieces: ReadonlyMap<Point, Piece>;
+}
+
+function tableOf(points: readonly Point[], metric: ShownMetric, { isNumeric, labels: lines, names, pieces }: Arrangement): Datum[] {
   const colorOf = ({ line, role, measure }: Point): string => {
     if (line !== '') return role === 'model' ? darker(lineColor(lines.indexOf(line))) : lineColor(lines.indexOf(line));
     if (role === 'model') return lines.length > 0 ? darker(COLORS.quiet) : COLORS.model;
@@ -81,6 +127,7 @@ function tableOf(points: readonly Point[], metric: ShownMetric, isNumeric: boole
     const name = line === '' ? measure : `${names[lines.indexOf(line)]} ${role === 'main' ? '' : measure}`.trim();
     return {
       ...{ line, measure, role, run, name, x: isNumeric ? x : `${x}`, y: found === null ? null : Number(found.value) },
+      ...(pieces.get(point) ?? { piece: 0, isAlone: true }),
       text: pointText(point, metric),
       // With few requests, an interval can reach below 0.
       ...(interval && { low: Math.max(0, interval[0]), high: interval[1] }),
@@ -145,7 +192,7 @@ const STROKES = {
   main: { strokeWidth: 2.5 },
 } as const;
 
-function drawLines(data: readonly Datum[], { width, height }: Size, input: Plot): ChartSpec {
+function drawLines(data: readonly Datum[], { width, height }: Size, input: NamedPlot): ChartSpec {
   const size = { width, height: Math.max(height, heightForNames(data)) };
   const { top, y } = valueAxis(data, input);
   const { x, toPx } = numberAxis(data, input.xAxis, size.width);
@@ -154,32 +201,40 @@ function drawLines(data: readonly Datum[], { width, height }: Size, input: Plot)
   const axis = { ...(y['axis'] as ChartSpec), ...(areNamesLeft(data, area) && { orient: 'right', titleX: -size.width }) };
   // Later curves cover earlier ones. Among several lines, a model is dark, and would be hidden below the result that it predicts.
   const roles = ['run', 'minor', ...(data.some(({ line }) => line !== '') ? ['main', 'model'] : ['model', 'main'])] as Point['role'][];
-  const detail = ['line', 'measure', 'run'].map((field) => ({ field, type: 'nominal' }));
+  const detail = ['line', 'measure', 'run', 'piece'].map((field) => ({ field, type: 'nominal' }));
   const curves = roles
     .filter((role) => data.some((datum) => datum.role === role))
     .map((role) => layerOf(`datum.role === '${role}'`, { type: 'line', ...STROKES[role] }, { stroke: COLOR, detail }));
-  // A curve of a single point has no visible line.
-  const isSingle = new Set(data.flatMap((datum) => (datum.role === 'main' && datum.y !== null ? datum.x : []))).size === 1;
-  const points = [symbols(`datum.role !== 'main'${isSingle ? '' : ' && datum.hasSign'}`), symbols("datum.role === 'main'")];
+  const points = [symbols("datum.role !== 'main' && (datum.hasSign || datum.isAlone)"), symbols("datum.role === 'main'")];
   const drawing = { encoding: { x, y: { ...y, axis } }, layer: [...curves, ...errorBars(data, COLOR), ...points] };
-  return { ...size, data: { values: data }, layer: [drawing, ...lineLabels(data, area)] };
+  return { ...size, data: { values: data }, layer: [drawing, ...lineLabels(data, area, input)] };
 }
 
 /** The part of its band that a group of bars fills, and the width of the widest bar in px. */
 const GROUP_FRACTION = 0.8;
 const MAX_BAR_WIDTH = 70;
+/** A bar that is no result is paler. */
+const MINOR_OPACITY = 0.55;
+/** What an entry of the legend needs besides its name, in px. */
+const LEGEND_ENTRY = 26;
 
-function drawBars(data: readonly Datum[], { width, height: fullHeight }: Size, input: Plot): ChartSpec {
+function drawBars(data: readonly Datum[], { width, height: fullHeight }: Size, input: NamedPlot): ChartSpec {
   const { top, y } = valueAxis(data, input);
   const { x, toPx, pitch, heightLeft } = bandAxis(data, input.xAxis, width);
   const height = Math.round(heightLeft * fullHeight);
-  const curves = [...new Map(data.map(({ name, color }) => [name, color]))];
-  const names = curves.map(([name]) => name);
+  const curves = new Map(data.map(({ name, role, color }) => [name, role === 'main' ? color : paler(color, MINOR_OPACITY)]));
+  const names = [...curves.keys()];
+  const colors = distinctColors([...curves.values()]);
   const barWidth = Math.min(MAX_BAR_WIDTH, (GROUP_FRACTION * pitch) / Math.max(1, names.length));
-  const values = data.map((datum) => ({ ...datum, dx: (names.indexOf(datum.name) - (names.length - 1) / 2) * barWidth }));
-  const scale = { domain: names, range: curves.map(([, color]) => color) };
-  const fill = { field: 'name', type: 'nominal', scale, legend: names.length > 1 ? { symbolType: 'square' } : null };
-  const bar = { type: 'bar', size: 0.92 * barWidth, opacity: { expr: "datum.role === 'main' ? 1 : 0.55" } };
+  const values = data.map((datum) => {
+    const index = names.indexOf(datum.name);
+    return { ...datum, color: colors[index] as string, dx: (index - (names.length - 1) / 2) * barWidth };
+  });
+  // The legend stands below the plot, so that it takes none of its width.
+  const columns = Math.max(1, Math.floor(width / (Math.max(...names.map((name) => widthOf(name))) + LEGEND_ENTRY)));
+  const legend = { symbolType: 'square', orient: 'bottom', direction: 'horizontal', columns, title: input.namesTitle ?? null };
+  const fill = { field: 'name', type: 'nominal', scale: { domain: names, range: colors }, legend: names.length > 1 ? legend : null };
+  const bar = { type: 'bar', size: 0.92 * barWidth };
   const layer = [
     layerOf('true', bar, { fill, y: { ...y, stack: null } }),
     ...errorBars(data, { value: COLORS.text }),
@@ -204,12 +259,14 @@ const CELLS = {
 const CELL_HEIGHT = { least: 20, most: 80 } as const;
 
 /** Draws a row of cells for each line. */
-function drawGrid(data: readonly Datum[], size: Size, { xAxis, points, metric }: Plot): ChartSpec {
+function drawGrid(data: readonly Datum[], size: Size, { xAxis, points, metric, namesTitle }: NamedPlot): ChartSpec {
   const highest = Math.max(0, ...data.map(({ y }) => y ?? 0)) || 1;
   const values = data.map((datum, index) => {
     const shade = CELLS.shades[Math.max(0, Math.ceil(((datum.y ?? 0) / highest) * CELLS.shades.length) - 1)];
-    const ofValue = isExactZero(points[index] as Point) ? CELLS.zero : shade;
-    return { ...datum, ...(datum.y === null ? CELLS.missing : ofValue), text: datum.text + (datum.failures ? ` ${CROSS}` : '') };
+    const point = points[index] as Point;
+    const ofValue = isExactZero(point) ? CELLS.zero : shade;
+    const total = datum.y === null || point.total === undefined ? '' : ` of ${point.total}`;
+    return { ...datum, ...(datum.y === null ? CELLS.missing : ofValue), text: datum.text + total + (datum.failures ? ` ${CROSS}` : '') };
   });
   const names = [...new Set(data.map(({ name }) => name))];
   const textWidth = Math.max(...values.map(({ text }) => widthOf(text))) + 6;
@@ -218,12 +275,11 @@ function drawGrid(data: readonly Datum[], size: Size, { xAxis, points, metric }:
   const { x, pitch } = bandAxis(data, xAxis, width);
   const cellHeight = Math.max(CELL_HEIGHT.least, Math.min(CELL_HEIGHT.most, size.height / names.length));
   const fontSize = Math.min(16, 0.6 * cellHeight, (FONT_SIZE * pitch) / textWidth);
-  const axis = { title: metric.axis ?? metric.title.toLowerCase(), titleY: -6, labelColor: COLORS.text };
+  const axis = { title: namesTitle ?? metric.axis ?? metric.title.toLowerCase(), titleY: -6, labelColor: COLORS.text };
   const y = { field: 'name', type: 'nominal', scale: { domain: names }, axis };
   const layer = [
     { mark: { type: 'rect', stroke: 'white', strokeWidth: 3 }, encoding: { fill: { ...COLOR, field: 'fill' } } },
     { mark: { type: 'text', fontWeight: 'bold', fontSize }, encoding: { text: TEXT, color: COLOR } },
   ];
-  // The background shows where a row never ran.
-  return { width, height: cellHeight * names.length, view: { fill: CELLS.missing.fill }, data: { values }, encoding: { x, y }, layer };
+  return { width, height: cellHeight * names.length, data: { values }, encoding: { x, y }, layer };
 }

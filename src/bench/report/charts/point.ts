@@ -5,6 +5,7 @@
 import { BOUND_MARKS } from '../../analysis/metrics/bound.ts';
 import type { Measurement, MetricValue } from '../../analysis/metrics/measurement.ts';
 import type { ShownMetric } from '../../analysis/metrics/metric.ts';
+import type { FindingKind } from '../../analysis/verdict/finding.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { CAVEAT_MARK, THIN_MARK, THIN_MEANING } from '../tables/table.ts';
 
@@ -17,8 +18,12 @@ export interface Point {
   readonly role: 'main' | 'minor' | 'model' | 'run';
   readonly run?: number;
   readonly x: number | string;
-  /** Null if it was not measured. */
+  /** The name of the row in which it was measured. */
+  readonly row?: string;
+  /** Null if it was not measured. Its curve then has a gap. */
   readonly found: MetricValue | null;
+  /** For a count of failures, the requests among which they were counted. */
+  readonly total?: number | undefined;
   /** The 95 % interval of the value. */
   readonly interval?: Interval | null | undefined;
   /** Present if the point gets a cross. */
@@ -38,6 +43,10 @@ export interface Datum extends Pick<Point, 'line' | 'measure' | 'role' | 'x' | '
   readonly run: number;
   /** The name of its curve in the picture. */
   readonly name: string;
+  /** Numbers the parts of its curve between the gaps. */
+  readonly piece: number;
+  /** True if it is the only point of its piece, which then has no visible line. */
+  readonly isAlone: boolean;
   readonly y: number | null;
   /** The value with its bound and its marks; `-` if there is none. */
   readonly text: string;
@@ -59,6 +68,21 @@ export function failuresIn(
   if (covers === 'failed_writes') return undefined;
   if (omitsFailed === 'reads' && failedReads > 0) return { of: 'reads', failed: failedReads, requests: reads };
   return failed > 0 && (omitsFailed === 'writes' || failed === writes) ? { of: 'writes', failed, requests: writes } : undefined;
+}
+
+/** Returns the requests of which a count of failed, dropped or lost ones is a part; undefined for any other metric. */
+export function totalIn(
+  { writes, failed, reads, dropped = 0, unreplicated = 0 }: Measurement,
+  { unit, covers }: ShownMetric,
+): number | undefined {
+  const totals: Partial<Record<FindingKind, number>> = {
+    failed_writes: writes,
+    failed_reads: reads,
+    dropped_requests: writes + reads + dropped,
+    // A database has reported an unreplicated write as successful, so that write can be lost, too.
+    lost_writes: writes - failed + unreplicated,
+  };
+  return unit === 'count' && covers !== undefined ? totals[covers] : undefined;
 }
 
 export function hasSign({ found }: Point): boolean {

@@ -15,7 +15,7 @@ export function seriesCharts({ sweeps, results, rows: pooledRows }: PooledRuns, 
   if (parameter === undefined) return [];
   const lines = sweeps.map((sweep) => ({ label: sweep.name, rows: rowsInAxisOrder(sweep) }));
   const rows = lines.flatMap((line) => line.rows);
-  const isMeasured = (metric: RowMetric): boolean => rowPoints(rows, metric, 'minor').length > 0;
+  const isMeasured = (metric: RowMetric): boolean => rowPoints(rows, metric, 'minor').some(({ found }) => found !== null);
   const ofReads = [MEAN, rowMetric('reads_mean'), STALE, rowMetric('lag_max')].filter(isMeasured);
   const metrics = rows.every(({ reads }) => reads === null) ? [MEAN] : ofReads;
   return metrics.map((metric, index) => {

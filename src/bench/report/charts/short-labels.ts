@@ -29,7 +29,7 @@ export function shortLabels(texts: readonly string[], maxLength: number): string
 }
 
 /** Leaves out equal parts from left to right, until all texts fit. The first and the last part stay: often a noun and its unit. */
-function withoutSharedParts(texts: readonly string[], maxLength: number): string[] {
+export function withoutSharedParts(texts: readonly string[], maxLength: number): string[] {
   const all = texts.map((text) => text.split(BETWEEN_PARTS));
   const joined = (): string[] => all.map((parts) => parts.join('').replaceAll(/…+/g, GAP));
   const [firstParts = []] = all;

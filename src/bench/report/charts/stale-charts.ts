@@ -7,14 +7,17 @@
  */
 import { count, list } from '../../../lib/text.ts';
 import { percent } from '../../../lib/units.ts';
+import { pickConditions } from '../../analysis/conditions.ts';
 import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
 import { STALE_SHARE, type StaleMetric } from '../../analysis/metrics/step-metrics.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 import { PARAMETERS } from '../sweep.ts';
 import { type Chart, chart } from './chart.ts';
+import type { Line } from './line-names.ts';
+import { gridNouns } from './metric-plot.ts';
 import { type Plot, plot } from './plot.ts';
-import { failuresIn, type Point } from './point.ts';
+import { failuresIn, type Point, totalIn } from './point.ts';
 
 /** Steps with the same label share a line. */
 type Steps = readonly { readonly reads: StaleReads; readonly label: string }[];
@@ -37,6 +40,7 @@ export function staleCurvesChart(name: string, steps: Steps, frame: StaleFrame):
   return staleChart(name, frame, {
     title,
     points,
+    lines: linesOf(steps),
     xAxis: { title: 'time from the write’s acknowledgement to the read, ms', unit: ' ms', ticks },
   });
 }
@@ -45,14 +49,30 @@ export function staleCurvesChart(name: string, steps: Steps, frame: StaleFrame):
 export function staleByQuorumChart(name: string, steps: Steps, parameter: 'quorum' | 'read_quorum', frame: StaleFrame): Chart | null {
   const { noun, axis } = PARAMETERS[parameter];
   const points = stalePoints(steps, frame.metric, (_, reads) => (parameter === 'quorum' ? reads.quorum : readQuorumOf(reads)));
-  const title = `${frame.metric.title} ${steps[0]?.reads.points[0]?.after_ms ?? 0} ms after the acknowledgement, by ${noun}`;
-  return staleChart(name, frame, { title, points, xAxis: { title: axis } });
+  const lines = linesOf(steps, parameter);
+  const nouns = frame.form === 'grid' ? gridNouns(lines, parameter) : noun;
+  const title = `${frame.metric.title} ${steps[0]?.reads.points[0]?.after_ms ?? 0} ms after the acknowledgement, by ${nouns}`;
+  return staleChart(name, frame, { title, points, lines, xAxis: { title: axis } });
+}
+
+/** The quorum that is on the axis does not belong to a line. */
+function linesOf(steps: Steps, onAxis?: 'quorum' | 'read_quorum'): Line[] {
+  return steps.map(({ label, reads }) => {
+    const quorums = { read_quorum: `${readQuorumOf(reads)}`, quorum: `${reads.quorum}` };
+    return { label, step: reads.step, swept: pickConditions(quorums, (name) => name !== onAxis) };
+  });
 }
 
 /** Returns null if no read was answered. */
-function staleChart(name: string, { metric, cluster, place = '', form }: StaleFrame, own: Pick<Plot, 'title' | 'points' | 'xAxis'>) {
+function staleChart(
+  name: string,
+  { metric, cluster, place = '', form }: StaleFrame,
+  own: Pick<Plot, 'title' | 'points' | 'lines' | 'xAxis'>,
+) {
   if (own.points.every(({ found }) => found === null)) return null;
-  const legend = own.points.some(({ role }) => role === 'model') ? ['the model uses the delays that were drawn for these very writes'] : [];
+  const legend = own.points.some(({ role, found }) => role === 'model' && found !== null)
+    ? ['the model uses the delays that were drawn for these very writes']
+    : [];
   return chart(name, plot({ ...own, title: own.title + place, subtitle: [cluster], legend, metric, form }));
 }
 
@@ -63,15 +83,17 @@ function stalePoints(steps: Steps, metric: StaleMetric, positionOf: (point: Stal
       const { writes = 0, failed = 0 } = reads;
       const { reads_failed: failedReads = 0, model } = point;
       const value = metric.value({ ...reads, ...point }, 0);
-      const place = { line: hasLines ? label : '', x: positionOf(point, reads) };
+      const place = { line: hasLines ? label : '', x: positionOf(point, reads), row: reads.name };
+      const requests = { writes, failed, reads: point.reads + failedReads, reads_failed: failedReads };
       const measured: Point = {
         ...{ ...place, measure: metric === STALE_SHARE ? 'measured' : metric.heading, role: 'main' },
         found: typeof value === 'number' ? { value } : null,
         interval: metric === STALE_SHARE ? point.ci95 : null,
-        failures: failuresIn({ writes, failed, reads: point.reads + failedReads, reads_failed: failedReads }, metric),
+        failures: failuresIn(requests, metric),
+        total: totalIn(requests, metric),
       };
-      if (metric !== STALE_SHARE || model === null) return [measured];
-      return [measured, { ...place, measure: 'model', role: 'model', found: { value: model } }];
+      if (metric !== STALE_SHARE) return [measured];
+      return [measured, { ...place, measure: 'model', role: 'model', found: model === null ? null : { value: model } }];
     }),
   );
   const lines = points.map(({ line }) => line);

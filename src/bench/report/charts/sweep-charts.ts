@@ -117,6 +117,7 @@ function distributionPanel(facts: SweepFacts, distributions: readonly LatencyDis
     title: 'Distribution of the write latency',
     alt: `Percentiles of the write latency. ${described.length === 0 ? 'No write succeeded' : `Medians: ${described.join('; ')}`}.`,
     xAxis: { title: 'percentile: % of the writes that were faster', ticks: [1, 25, 50, 75, 99] },
+    lines: facts.rows.map((row) => ({ label: facts.name([row]), swept: { [facts.result.sweep.parameter]: row.value } })),
     points,
   });
 }

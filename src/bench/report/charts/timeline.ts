@@ -10,11 +10,12 @@ import { formatMs } from '../../../lib/units.ts';
 import { type LagSample, peakLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
 import type { RunEvent } from '../../analysis/schemas/result-schema.ts';
+import type { DatedEvent } from '../events-in-order.ts';
 import { lagText, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 import { type Caption, type Chart, type ChartSpec, COLOR, FONT_SIZE, LINE_HEIGHT, stackedChart, TEXT, widthOf } from './chart.ts';
 import { COLORS, lineColor, textColor } from './colors.ts';
-import { countLanes, placeEvents } from './event-lanes.ts';
+import { assignLanes, countLanes, placeEvents } from './event-lanes.ts';
 import { CROSS } from './point.ts';
 import { thinOut } from './thin-out.ts';
 
@@ -23,15 +24,23 @@ export type TimedRequest = RawRequest & { readonly isLost?: boolean };
 /** `reads` has a lane for each node, with the outcome of its reads. */
 export type StripName = 'writes' | 'lag' | 'reads' | 'read latency';
 
+/** The row of a load, or another step that ran. */
+export interface Part {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly label: string;
+  readonly isLoad: boolean;
+}
+
 /** All its times count from its beginning. */
 export interface Period {
   /** In their order. */
   readonly strips: readonly { readonly name: StripName; readonly heading: string }[];
   readonly requests: readonly TimedRequest[];
   readonly lag: readonly LagSample[];
-  readonly events: readonly RunEvent[];
-  /** The loads and the steps that ran. */
-  readonly parts: readonly { readonly fromMs: number; readonly toMs: number; readonly label: string }[];
+  readonly events: readonly DatedEvent[];
+  /** In the order of their times. */
+  readonly parts: readonly Part[];
   /** The order of the nodes decides their colours. */
   readonly nodes: readonly string[];
 }
@@ -53,6 +62,7 @@ const FAILED_HEIGHT = 18;
 /** The strips share `SHARED_POINTS`, until each is down to `LEAST_POINTS`. */
 const SHARED_POINTS = 2_500;
 const LEAST_POINTS = 400;
+const MAX_LOAD_LANES = 12;
 const MAX_NAMED_FOLLOWERS = 5;
 const MAX_DESCRIBED_EVENTS = 12;
 /** If the largest latency is more than this many times the median, the axis is logarithmic. */
@@ -125,8 +135,9 @@ export function timeline(name: string, { periods, timeTitle, main, ...caption }:
 /** The time axis reaches to the last event, request, part or sample with a lag, whichever is latest. */
 function endOf(periods: readonly Period[]): number {
   const times = periods.flatMap(({ events, requests, lag, parts }) => [
-    ...[...events, ...requests].map(({ at_ms: atMs }) => atMs),
-    ...lag.map(({ atMs, lagMs }) => (lagMs ? atMs : 0)),
+    ...events.map(({ doneMs }) => doneMs),
+    ...requests.map(({ at_ms: atMs }) => atMs),
+    ...lag.map(({ atMs, lagMs, falls }) => (lagMs || falls ? atMs : 0)),
     ...parts.map(({ toMs }) => toMs),
   ]);
   // A million values are too many for the arguments of Math.max.
@@ -142,6 +153,8 @@ function legendOf(requests: readonly TimedRequest[], lag: readonly LagSample[]):
     [requests.some(({ isUnreplicated }) => isUnreplicated), 'An unreplicated write was committed without its copies.'],
     [requests.some(({ isLost }) => isLost), 'A red ◆ marks a write that was acknowledged, and then lost.'],
     [countUnjudged(requests) > 0, 'A read does not count as stale if the write that it missed may be lost.'],
+    [lag.some(({ lagMs }) => lagMs !== null), 'The lag was observed at the points of its line.'],
+    [lag.some(({ falls }) => falls), 'A line of lag falls vertically where the trace shows that the follower has caught up.'],
     [lag.some(({ lagMs }) => lagMs === null), 'A line of lag has a gap where the lag is unknown. In a grey area, no leader reported any.'],
     [lag.some(({ isBound }) => isBound), 'Until a new leader has reached a follower, its line shows the least lag that it can have.'],
   ];
@@ -264,7 +277,7 @@ function drawReadLanes(period: Period, frame: Frame): Drawing {
   return { layer, height: Math.max(frame.height, lanes.length * LINE_HEIGHT), isThinned: values.length < reads.length };
 }
 
-/** Draws a line for each follower. The legend has the greatest lags. A *piece* is the part of a line between two gaps. */
+/** Draws a line for each follower, with a point at each sample. The legend has the greatest lags. A *piece* is the part of a line between two gaps. */
 function drawLag(period: Period, { y, endMs, height }: Frame): Drawing {
   const pieces: LagSample[][] = [];
   for (const ofNode of Map.groupBy(period.lag, ({ node }) => node).values()) {
@@ -277,17 +290,34 @@ function drawLag(period: Period, { y, endMs, height }: Frame): Drawing {
   const peaks = peakLags(period.lag).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
   const names = new Map(peaks.map((peak) => [peak.node, `${peak.node}: ${lagText(peak) ?? 'unknown'}`]));
   // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
-  const values = pieces.flatMap((samples, piece) =>
-    samples
-      .filter(({ atMs }) => atMs <= endMs)
-      .map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, name: names.get(node), piece })),
+  const corners = pieces.flatMap((samples, piece) =>
+    samples.flatMap(({ node, atMs, lagMs, falls = [] }) => {
+      const corner = (timeMs: number, ms: number | null, isSample = false) => ({
+        s: timeMs / 1000,
+        ms,
+        name: names.get(node),
+        piece,
+        isSample,
+      });
+      return [...falls.flatMap((fall) => [corner(fall.atMs, fall.fromLagMs), corner(fall.atMs, fall.toLagMs)]), corner(atMs, lagMs, true)];
+    }),
   );
+  const values = corners.filter(({ s }) => s <= endMs / 1000).map((corner, order) => ({ ...corner, order }));
   const scale = { domain: [...names.values()], range: peaks.map(({ node }) => nodeColor(period, node)) };
-  const color = { field: 'name', type: 'nominal', scale, legend: { values: scale.domain.slice(0, MAX_NAMED_FOLLOWERS) } };
+  const color = { field: 'name', type: 'nominal', scale, legend: { values: scale.domain.slice(0, MAX_NAMED_FOLLOWERS), symbolSize: 50 } };
   const layer = [
     ...layerOf(unobserved(period.lag, pieces, endMs), { type: 'rect', color: COLORS.quiet, opacity: 0.15 }, { x2: { field: 'to' } }),
-    // The round cap shows a piece that has a single point.
-    { data: { values }, mark: { type: 'line', strokeWidth: 1.75, strokeCap: 'round' }, encoding: { y, color, detail: { field: 'piece' } } },
+    {
+      data: { values },
+      encoding: { y, color },
+      layer: [
+        {
+          mark: { type: 'line', strokeWidth: 1.1 },
+          encoding: { detail: { field: 'piece' }, order: { field: 'order', type: 'quantitative' } },
+        },
+        { transform: [{ filter: 'datum.isSample' }], mark: { type: 'circle', size: 13, opacity: 1 } },
+      ],
+    },
   ];
   return { layer, height };
 }
@@ -327,11 +357,54 @@ function eventLines({ events }: Period, endMs: number, above: number, height: nu
   ];
 }
 
+/** A part in px. Its lane counts upwards from the strip, and its text is empty if it has no room. */
+interface Band {
+  readonly left: number;
+  readonly right: number;
+  readonly lane: number;
+  readonly color: string;
+  readonly text: string;
+  readonly textLeft: number;
+}
+
+/** Keeps a name clear of the left edge of its band, in px. */
+const BAND_PADDING = 4;
+
+/** A load gets as much of a lane as its name needs. The other steps share the lowest lane, and are named only where they have room. */
+function placeParts(parts: readonly Part[], toPx: (atMs: number) => number): Band[] {
+  const bands = parts.map(({ fromMs, toMs, label, isLoad }) => {
+    const [left, labelWidth] = [toPx(fromMs), 0.9 * widthOf(label) + BAND_PADDING];
+    return {
+      left,
+      right: Math.max(left + 1, toPx(toMs)),
+      label,
+      labelWidth,
+      isLoad,
+      from: Math.max(0, Math.min(left, WIDTH - labelWidth)),
+    };
+  });
+  const loads = bands.filter(({ isLoad }) => isLoad);
+  // Loads that follow each other closely still share a lane if their names fit.
+  const spans = loads.map(({ from, right, labelWidth }) => ({ from, to: right - 2 * BAND_PADDING, labelWidth }));
+  const placements = assignLanes(spans, WIDTH, MAX_LOAD_LANES);
+  const lanes = new Map(loads.map((load, index) => [load, placements[index]?.lane ?? null]));
+  const lowest = bands.some((band) => lanes.get(band) == null) ? 1 : 0;
+  const laneCount = Math.max(0, ...placements.map(({ lane }) => (lane ?? 0) + 1));
+  return bands.map((band, index) => {
+    const { left, right, label, labelWidth, isLoad, from } = band;
+    const lane = lanes.get(band);
+    const color = (isLoad ? ['#D5E6F2', '#BDD8EB'] : ['#ECECEC', '#DADADA'])[(isLoad ? loads.indexOf(band) : index) % 2] as string;
+    if (lane != null) return { left, right, color, lane: lowest + laneCount - 1 - lane, text: label, textLeft: from + BAND_PADDING };
+    return { left, right, color, lane: 0, text: labelWidth <= right - left ? label : '', textLeft: left + BAND_PADDING };
+  });
+}
+
 /** Draws the lanes of the events above a strip, and below them the loads. The positions are in px. */
 function eventLabels({ events, parts }: Period, endMs: number, above: number): ChartSpec[] {
   const toPx = (atMs: number): number => Math.round((Math.min(atMs, endMs) / endMs) * WIDTH);
   const placed = placeEvents(events, endMs, WIDTH);
-  const partsTop = 0 - above - (parts.length > 0 ? LANE_HEIGHT + 2 : 0);
+  const bands = placeParts(parts, toPx).map(({ lane, ...band }) => ({ ...band, top: 0 - above - 2 - (lane + 1) * LANE_HEIGHT }));
+  const partsTop = Math.min(0 - above, ...bands.map(({ top }) => top));
   const topOf = (lane: number): number => partsTop - (countLanes(placed) - lane) * LANE_HEIGHT;
   const bars = placed.flatMap(({ event, lane }) => {
     const bar = { left: toPx(event.at_ms), top: topOf(lane), color: eventColor(event) };
@@ -340,9 +413,7 @@ function eventLabels({ events, parts }: Period, endMs: number, above: number): C
       { ...bar, left: bar.left - 1, right: bar.left + 1, opacity: 1 },
     ];
   });
-  const boxes = parts.map(({ fromMs, toMs }, index) => {
-    return { left: toPx(fromMs), right: toPx(toMs), top: partsTop, color: index % 2 === 0 ? '#ECECEC' : '#DADADA', opacity: 1 };
-  });
+  const boxes = bands.map(({ left, right, top, color }) => ({ left, right, top, color, opacity: 1 }));
   const texts = [
     ...placed.flatMap(({ label, labelFrom, lane, heading, event }) => {
       // A label that would leave the plot ends at its event.
@@ -352,10 +423,7 @@ function eventLabels({ events, parts }: Period, endMs: number, above: number): C
         ...(heading === undefined ? [] : [{ text: heading, left: -8, top: topOf(lane), align: 'right' }]),
       ];
     }),
-    ...parts.map(({ fromMs, toMs, label }) => {
-      const text = [label, label.slice(label.lastIndexOf(' ') + 1)].find((each) => 0.9 * widthOf(each) <= toPx(toMs) - toPx(fromMs)) ?? '';
-      return { text, left: toPx((fromMs + toMs) / 2), top: partsTop, align: 'center' };
-    }),
+    ...bands.map(({ text, textLeft, top }) => ({ text, left: textLeft, top, align: 'left' })),
   ];
   const field = (name: string) => ({ expr: `datum.${name}` });
   const box = { x: field('left'), x2: field('right'), y: field('top'), y2: field(`top + ${LANE_HEIGHT - 2}`) };

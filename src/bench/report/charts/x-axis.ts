@@ -1,4 +1,5 @@
 /** Chooses the scale of a plot's horizontal axis. Vega-Lite draws the axis, and leaves out the labels that have no room. */
+import { exactPercent } from '../../../lib/units.ts';
 import { type ChartSpec, SIZES, widthOf, wrapToWidth } from './chart.ts';
 import type { Point } from './point.ts';
 import { shortLabels } from './short-labels.ts';
@@ -7,8 +8,14 @@ export interface XAxis {
   readonly title: string;
   /** Follows a position in the description of the chart, like ` ms`. */
   readonly unit?: string;
+  /** True if the positions are fractions, which are shown as percentages. */
+  readonly isFraction?: boolean;
   /** The values that were swept; by default the positions of all points. Empty if the positions were measured. */
   readonly ticks?: readonly number[];
+}
+
+export function positionText(x: Point['x'], { isFraction }: XAxis): string {
+  return isFraction && typeof x === 'number' ? exactPercent(x) : `${x}`;
 }
 
 type Positioned = readonly Pick<Point, 'x'>[];
@@ -31,7 +38,7 @@ const MIN_EVENNESS = 0.25;
  * Returns the first scale that keeps the swept values apart: a linear one (1, 2, 4), or a logarithmic one (0, 1, 10, 100). If neither
  * does (1, 2, 100, 101), they stand at equal distances.
  */
-export function numberAxis(points: Positioned, { title, ticks }: XAxis, width: number): Scaled {
+export function numberAxis(points: Positioned, { title, ticks, isFraction }: XAxis, width: number): Scaled {
   const positions = ascending(points.map(({ x }) => Number(x)));
   const swept = ticks === undefined ? positions : ascending(ticks);
   const constant = (swept.find((value) => value > 0) ?? 1) / (swept[0] === 0 ? 1 : 1000);
@@ -55,6 +62,7 @@ export function numberAxis(points: Positioned, { title, ticks }: XAxis, width: n
     title: wrapToWidth(title + remark, width + TITLE_OVERHANG),
     ...(swept.length > 0 ? { values: swept } : { tickCount: 5 }),
     ...{ format: ',.12~r', labelAngle: 0, labelPadding: 9 },
+    ...(isFraction && { labelExpr: "format(100 * datum.value, '.12~r') + ' %'" }),
   };
   return {
     x: { field: 'x', type: isEven ? 'ordinal' : 'quantitative', scale: { ...scale, padding }, axis },
@@ -79,16 +87,17 @@ const MAX_LINES = 3;
 const MAX_SLANTED = 24;
 
 /** Returns an axis with a band of `pitch` px for each position. Slanted labels leave the fraction `heightLeft` of the height to the plot. */
-export function bandAxis(points: Positioned, { title }: XAxis, width: number): Scaled & { pitch: number; heightLeft: number } {
+export function bandAxis(points: Positioned, xAxis: XAxis, width: number): Scaled & { pitch: number; heightLeft: number } {
   const positions = [...new Set(points.map(({ x }) => x))];
   const isNumeric = positions.every((x) => typeof x === 'number');
   const domain = isNumeric ? ascending(positions as number[]) : positions;
   const pitch = width / Math.max(1, domain.length);
-  const wrapped = domain.map((x) => wrapToWidth(`${x}`, pitch));
+  const texts = domain.map((x) => positionText(x, xAxis));
+  const wrapped = texts.map((text) => (isNumeric ? [text] : wrapToWidth(text, pitch)));
   const isSlanted = !isNumeric && wrapped.some((lines) => lines.length > MAX_LINES || lines.some((line) => widthOf(line) > pitch));
-  const labels = isSlanted ? shortLabels(domain.map(String), MAX_SLANTED) : wrapped;
+  const labels = isSlanted ? shortLabels(texts, MAX_SLANTED) : wrapped;
   const axis = {
-    title: wrapToWidth(title, width + TITLE_OVERHANG),
+    title: wrapToWidth(xAxis.title, width + TITLE_OVERHANG),
     labelExpr: `${JSON.stringify(labels)}[indexof(${JSON.stringify(domain)}, datum.value)]`,
     // Vega-Lite compares upright boxes, which overlap although slanted labels do not.
     ...(isSlanted ? { labelAngle: -45, labelOverlap: false, values: everyNth(domain, Math.ceil(18 / pitch)) } : { labelAngle: 0 }),

@@ -9,7 +9,8 @@ import { isAmong, namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysi
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
 import { actionLines, sweepsCaptionParts } from '../captions.ts';
 import { type Chart, chart } from '../charts/chart.ts';
-import { chartName, MEAN, metricPlot, type PlottedLines, type PlottedRow, suitsGrid } from '../charts/metric-plot.ts';
+import { lineNames } from '../charts/line-names.ts';
+import { chartName, MEAN, metricGrid, metricPlot, type PlottedLines, type PlottedRow, suitsGrid } from '../charts/metric-plot.ts';
 import { plot } from '../charts/plot.ts';
 import { latencyPanel } from '../charts/sweep-charts.ts';
 import type { RunInput } from '../input.ts';
@@ -70,8 +71,8 @@ export function loadCharts(input: RunInput): { readonly main: Chart[]; readonly 
 function figure(comparison: Comparison, metric: RowMetric, percentiles: readonly RowMetric[]): Chart {
   const { parameter, loads, lines } = comparison;
   const name = chartName(parameter, metric);
-  const form = suitsGrid(metric) && lines.length > 1 && crossedSteps(loads).length > 0 ? 'grid' : undefined;
-  if (metric !== MEAN) return chart(name, plot({ ...metricPlot(comparison, metric), form }));
+  const isGrid = suitsGrid(metric) && lines.length > 1 && crossedSteps(loads).length > 0;
+  if (metric !== MEAN) return chart(name, plot(isGrid ? metricGrid(comparison, metric) : metricPlot(comparison, metric)));
   if (!loads.some(hasWrites)) return chart(name, plot(metricPlot(comparison, rowMetric('reads_mean'))));
   const isOneSweep = lines.length === 1 && parameter !== 'load';
   return chart(
@@ -84,10 +85,11 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
   const sweeps = distinctSweeps(loads);
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   const lines = sweeps.map((sweep) => {
-    const label = comparesEngines ? sweep.name : loadLabel({ step: hasSeveralSteps ? sweep.step : '', swept: sweep.sweep.fixed ?? {} });
+    const place = { step: hasSeveralSteps ? sweep.step : '', swept: sweep.sweep.fixed ?? {} };
+    const line = comparesEngines ? { label: sweep.name } : { label: loadLabel(place), ...place };
     const rows = loads.filter((load) => load.sweep === sweep).map(plottedRow);
     // The sort keeps the order of texts.
-    return { label, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
+    return { ...line, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
   });
   const conditions = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
   return {
@@ -100,9 +102,12 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
 }
 
 function compareLoads(loads: LabelledLoads): Comparison {
-  const rows = loads.map((load) => ({ ...plottedRow(load), x: loadLabel(load) }));
+  const bars = loads.map((load) => ({ label: loadLabel(load), step: load.step, swept: load.swept }));
+  const { names, title } = lineNames(bars);
+  const rows = loads.map((load, index) => ({ ...plottedRow(load), x: title === undefined ? loadLabel(load) : `${names[index]}` }));
   return {
     parameter: 'load',
+    ...(title !== undefined && { axisTitle: title, place: inStep(loads) }),
     loads,
     lines: [{ label: '', rows }],
     subtitle: [chartNote(loads), ...actionLines(loads), ...gatheringLines(loads), ...interruptionLines(loads)],

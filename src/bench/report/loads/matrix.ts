@@ -4,7 +4,7 @@
  */
 import type { ConditionName } from '../../analysis/conditions.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
-import { PARAMETERS } from '../sweep.ts';
+import { PARAMETERS, shownValue } from '../sweep.ts';
 import { type ColumnDefinition, headingOf, type Table, tableOf } from '../tables/table.ts';
 import type { LabelledLoad } from './labels.ts';
 
@@ -42,13 +42,13 @@ export function matrixOf<Row extends SweptRow>(rows: readonly Row[], column: Col
   const cellColumn = (value: string): ColumnDefinition<string> => {
     const indexIn = (line: string): number => rows.findIndex(({ swept }) => swept[first] === line && swept[last] === value);
     return {
-      heading: value,
+      heading: shownValue(last as Parameter, value),
       isNumber: true,
       value: (line) => list.rows[indexIn(line)]?.[0] ?? null,
       isBad: (line) => list.columns[0]?.badRows?.includes(indexIn(line)) ?? false,
     };
   };
-  const label: ColumnDefinition<string> = { heading: nameOf(first), isNumber: true, value: (line) => line };
+  const label: ColumnDefinition<string> = { heading: nameOf(first), isNumber: true, value: (line) => shownValue(first as Parameter, line) };
   const table = tableOf([label, ...valuesOf(last, rows).map(cellColumn)], valuesOf(first, rows), list.notes);
   return { ...table, columnsTitle: nameOf(last) };
 }

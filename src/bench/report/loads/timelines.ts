@@ -6,16 +6,16 @@ import { lostIn, type Run } from '../../analysis/loads.ts';
 import type { Marks, MetricValue } from '../../analysis/metrics/measurement.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
+import { traitsOfStep } from '../../analysis/step-kinds.ts';
 import { actionLines } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { MEAN } from '../charts/metric-plot.ts';
 import { signLegend } from '../charts/point.ts';
-import { type Period, type StripName, type TimedRequest, timeline } from '../charts/timeline.ts';
+import { type Part, type Period, type StripName, type TimedRequest, timeline } from '../charts/timeline.ts';
 import { eventsInOrder } from '../events-in-order.ts';
 import { lagWithNode, lostClause, staleText } from '../format.ts';
 import type { RawRequest, RunInput } from '../input.ts';
 import { markSigns, valueText, withMarks } from '../metric-text.ts';
-import { nameRows } from '../sweep.ts';
 import { gatheringLines, type LabelledLoad, labelledLoads, loadLabel, startNote, whereClause } from './labels.ts';
 import { marksInLoad, wholeMeasurement } from './load-measurements.ts';
 
@@ -49,17 +49,14 @@ export function timeChart(result: Run, all: readonly RawRequest[]): Chart | null
   });
 }
 
-/** Returns the rows of all loads, and the steps that ran while no row did. */
-function partsOf({ steps }: Run, loads: readonly LabelledLoad[]): Period['parts'] {
-  const rows = loads.flatMap((load) => {
-    const { name, is_split: isSplit, sweep } = load.sweep;
-    // The loads of a sweep are labelled with their values. A single load has its name, also if it is split into several rows.
-    const label = isSplit || sweep.values.length === 1 ? name : nameRows(sweep.parameter, [load.row]);
-    return load.rows.map((row) => ({ fromMs: row.began_ms, toMs: row.ended_ms, label }));
-  });
-  const others = steps.flatMap(({ step, began_ms: fromMs, ended_ms: toMs }) => {
-    if (fromMs === null || toMs === null || toMs === fromMs) return [];
-    return rows.some((row) => row.fromMs < toMs && fromMs < row.toMs) ? [] : [{ fromMs, toMs, label: step }];
+/** Returns the rows of all loads, and the steps of the file that ran while no row did. */
+function partsOf({ steps }: Run, loads: readonly LabelledLoad[]): Part[] {
+  const rows = loads.flatMap((load) =>
+    load.rows.map((row) => ({ fromMs: row.began_ms, toMs: row.ended_ms, label: row.row, isLoad: true })),
+  );
+  const others = steps.flatMap(({ step, kind, began_ms: fromMs, ended_ms: toMs }) => {
+    if (fromMs === null || toMs === null || toMs === fromMs || traitsOfStep({ kind }).preparesRow) return [];
+    return rows.some((row) => row.fromMs < toMs && fromMs < row.toMs) ? [] : [{ fromMs, toMs, label: step, isLoad: false }];
   });
   return [...rows, ...others].sort((a, b) => a.fromMs - b.fromMs);
 }
@@ -126,7 +123,12 @@ function periodOf(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawReq
   const requests = withLosses(ofRows, [load]).map((request) => ({ ...request, at_ms: request.at_ms - beganMs }));
   const events = eventsInOrder(result.marks)
     .filter(({ at_ms: atMs }) => beganMs <= atMs && atMs < endedMs)
-    .map((event) => ({ ...event, at_ms: event.at_ms - beganMs, until_ms: event.until_ms === null ? null : event.until_ms - beganMs }));
+    .map((event) => ({
+      ...event,
+      at_ms: event.at_ms - beganMs,
+      doneMs: event.doneMs - beganMs,
+      until_ms: event.until_ms === null ? null : event.until_ms - beganMs,
+    }));
   const lag = lags?.get(load.name) ?? [];
   const nodes = [...new Set([...load.sweep.cluster.nodes.map(({ id }) => id), ...lag.map(({ node }) => node)])];
   const strips = stripsOf(load, requests, lag).map((strip) => ({ ...strip, heading: `${loadLabel(load) || load.name}: ${strip.heading}` }));

@@ -134,3 +134,22 @@ test.each([2, 30])('%i lines whose long names differ at their ends get distinct 
   expect(new Set(names).size).toBe(size);
   expect(await problemsOf([situations, situations.onPage!])).toEqual([]);
 });
+
+test.each([
+  ['end apart', (quorum: string, index: number) => `${(index + 1) * Number(quorum) * 50}`],
+  ['meet at their ends', (quorum: string, index: number) => (quorum === '1' ? `${100 * (index + 1)}` : '20')],
+  ['fall to their ends', (quorum: string, index: number) => `${quorum === '1' ? 900 : 60 * (index + 1)}`],
+])('a long title of the names of lines that %s overlaps no label, and does not widen the chart', async (_, delayOf) => {
+  const labs = [0, 1, 2].map((index) => {
+    const each = (quorum: string): Lab => ({ writes: WRITES, quorums: [Number(quorum)], delay: delayOf(quorum, index) });
+    return quorumSweep({ name: `sweep x=${index}`, values: ['1', '2'], each });
+  });
+  const { input, result } = makeRun({ sweeps: labs });
+  const fixedAt = (index: number) => ({ 'settings.rpl_semi_sync_master_timeout': `${index + 1}s` });
+  const sweeps = result.sweeps.map((each, index) => ({ ...each, sweep: { ...each.sweep, fixed: fixedAt(index) } }));
+  const [chart] = chartsOf(documentOf({ ...input, result: { ...result, sweeps, metrics: ['median'] } }));
+  expect(await problemsOf([chart!, chart!.large!, chart!.onPage!])).toEqual([]);
+  const svg = await renderSvg(chart!.large!.spec);
+  expect(labelsOf(svg).filter(({ text }) => text === 'rpl_semi_sync_master_timeout')).toHaveLength(1);
+  expect(Number(/ width="(\d+)"/.exec(svg)?.[1])).toBeLessThan(620);
+});

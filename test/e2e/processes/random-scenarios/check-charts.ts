@@ -43,6 +43,16 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
       (figure !== 'Latency' || loads.some(hasPhases) === (blended !== undefined)),
   ],
   [
+    // The title of a grid names what its rows differ in, and then the parameter of its columns.
+    String.raw`(?:Lost writes|Failed writes|Failed reads) by ([\w, ]+) and (?:write )?(\w+)`,
+    ([ofRows = '', noun], { loads }) => {
+      const valueIn = ({ step, writes }: RawLoad, name: string): string | undefined =>
+        name === 'step' ? step : new RegExp(` ${name.replace('write ', '')}=(\\S+)`).exec(writes[0]?.row ?? '')?.[1];
+      const differs = (name: string): boolean => new Set(loads.map((load) => valueIn(load, name))).size > 1;
+      return loads.every((load) => parameterOf(load) === noun) && ofRows.split(', ').every(differs);
+    },
+  ],
+  [
     String.raw`((?:All|\d+ of) \d+ writes \w+)(?:; acknowledged but lost: (?:at least )?(\d+))?`,
     ([text, lost = '0'], { loads }) =>
       text === outcomeOf(loads.flatMap(({ writes }) => writes)) && Number(lost) >= loads.reduce((sum, load) => sum + provenLosses(load), 0),
@@ -127,7 +137,7 @@ function settingsIn({ title }: Spec): string {
   const text = lines.join(lines[0]?.includes(' · ') ? ' · ' : ' ').replaceAll(', · ', ', ');
   return text
     .replace(
-      /(?: ·)? (?:[?*×≥≤]|- not measured|Mean latency of a write:|delays:|dashed:|error bars:|An unreplicated|During |A red ◆|A line of lag|Until a new leader|A read does not count|Of points that).*/,
+      /(?: ·)? (?:[?*×≥≤]|- not measured|Mean latency of a write:|delays:|dashed:|error bars:|An unreplicated|During |A red ◆|The lag was observed|A line of lag|Until a new leader|A read does not count|Of points that).*/,
       '',
     )
     .replace(/(?<=\d,) (?=n\d=)/, '');

@@ -17,6 +17,8 @@ data:
       name: mean
       x: 1
       y: 84.7323
+      piece: 0
+      isAlone: false
       text: "84.7"
       low: 66.2452
       high: 103.219
@@ -31,6 +33,8 @@ data:
       name: mean
       x: 3
       y: 217.422
+      piece: 0
+      isAlone: false
       text: "217"
       low: 183.503
       high: 251.341
@@ -46,6 +50,8 @@ data:
       name: model
       x: 1
       y: 66.6667
+      piece: 0
+      isAlone: false
       text: "66.7"
       color: "#D55E00"
       shape: circle
@@ -58,6 +64,8 @@ data:
       name: model
       x: 3
       y: 200
+      piece: 0
+      isAlone: false
       text: "200"
       color: "#D55E00"
       shape: circle
@@ -114,6 +122,8 @@ layer:
               type: nominal
             - field: run
               type: nominal
+            - field: piece
+              type: nominal
       - transform:
           - filter: isValid(datum.y) && datum.role === 'model'
         mark:
@@ -134,6 +144,8 @@ layer:
               type: nominal
             - field: run
               type: nominal
+            - field: piece
+              type: nominal
       - transform:
           - filter: isValid(datum.y) && datum.role === 'main'
         mark:
@@ -150,6 +162,8 @@ layer:
             - field: measure
               type: nominal
             - field: run
+              type: nominal
+            - field: piece
               type: nominal
       - transform:
           - filter: isValid(datum.y) && isValid(datum.high)
@@ -195,7 +209,7 @@ layer:
             type: nominal
             scale: null
       - transform:
-          - filter: isValid(datum.y) && datum.role !== 'main' && datum.hasSign
+          - filter: isValid(datum.y) && datum.role !== 'main' && (datum.hasSign || datum.isAlone)
         mark:
           type: point
           opacity: 1

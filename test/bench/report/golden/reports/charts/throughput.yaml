@@ -15,6 +15,8 @@ data:
       name: writes/s
       x: 1
       y: 93.1001
+      piece: 0
+      isAlone: false
       text: "93.1"
       color: "#0072B2"
       shape: circle
@@ -28,6 +30,8 @@ data:
       name: writes/s
       x: 3
       y: 40.5014
+      piece: 0
+      isAlone: false
       text: "40.5"
       color: "#0072B2"
       shape: circle
@@ -68,8 +72,6 @@ layer:
         mark:
           type: bar
           size: 64.4
-          opacity:
-            expr: "datum.role === 'main' ? 1 : 0.55"
           xOffset:
             expr: datum.dx
         encoding:

@@ -133,12 +133,12 @@ vconcat:
             - left: 104
               right: 254
               top: -19
-              color: "#ECECEC"
+              color: "#D5E6F2"
               opacity: 1
             - left: 428
               right: 772
               top: -19
-              color: "#DADADA"
+              color: "#BDD8EB"
               opacity: 1
             - left: 139
               top: -36
@@ -171,14 +171,14 @@ vconcat:
               left: 143
               top: -36
               align: left
-            - text: quorum 1
-              left: 179
+            - text: sweep-1 quorum=1
+              left: 108
               top: -19
-              align: center
-            - text: quorum 3
-              left: 600
+              align: left
+            - text: sweep-1 quorum=3
+              left: 432
               top: -19
-              align: center
+              align: left
         mark:
           type: text
           x:
