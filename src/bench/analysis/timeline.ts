@@ -8,6 +8,7 @@
  *
  * A timeline uses only what a run folder has, so a run that was killed gets one too. It records what followed what, and no cause.
  */
+
 import { type EventKind, hasEffect, isFault, TRAITS } from '../../cluster/model/action.ts';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
@@ -18,6 +19,7 @@ import { expectedKth } from '../stats/order-statistic.ts';
 import { observedLockWait } from '../stats/row-locks.ts';
 import { mean, meanInterval95, summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
+import { beginningOf } from './event-times.ts';
 import { withAwayReason } from './followers/away-followers.ts';
 import { greatestLag, type LagSamples, lagInPart, peakLags } from './followers/lag.ts';
 import { countStale, countUnjudged } from './followers/staleness.ts';
@@ -189,10 +191,7 @@ function shiftedLoadRequests(samples: readonly Sample[], offsetMs: Ms): Sample[]
   return samples.filter(({ phase }) => phase === 'load').map((sample) => shiftTimes(sample, offsetMs));
 }
 
-/** Returns when an event began. For a failover, that is the time at which kvctl detected it. */
-export function beginningOf({ began_ms: beganMs, at_ms: atMs }: RunEvent): Ms {
-  return beganMs ?? atMs;
-}
+export { beginningOf };
 
 /** The first boundary is the beginning of the load. */
 function phaseBoundaries(events: readonly RunEvent[], originMs: Ms, endMs: Ms): Boundary[] {

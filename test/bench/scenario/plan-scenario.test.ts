@@ -1,6 +1,7 @@
 /** Scenario files: the mistake that kvctl reports, or the plan. */
 
 import { stringify } from 'yaml';
+import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import { describeLoad, LAB_LOAD } from '../../../src/bench/plan/load.ts';
 import type { ExperimentPlan, Step } from '../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
@@ -103,4 +104,10 @@ const set = command({
   },
 });
 
-goldenTests(import.meta, () => ({ commands: { plan, set } }));
+/** Matches the list of all metrics of a load, with or without their second names. Only golden/thresholds/thresholds.txt spells them out. */
+const ALL_METRICS = new RegExp(
+  ROW_METRICS.map(({ names: [name, second] }) => (name === 'p' ? 'p\\(.\\)' : `${name}${second ? `(?:, ${second})?` : ''}`)).join(', '),
+  'g',
+);
+
+goldenTests(import.meta, () => ({ commands: { plan, set }, masks: [['text', ALL_METRICS]] }));

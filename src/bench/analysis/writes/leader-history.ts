@@ -6,8 +6,8 @@
 import { hasEffect, leavesDown } from '../../../cluster/model/action.ts';
 import { countBefore } from '../../../lib/bisection.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { beginningOf } from '../event-times.ts';
 import type { RunEvent } from '../schemas/result-schema.ts';
-import { beginningOf } from '../timeline.ts';
 import type { LedgerWrite, StepTally } from './entry.ts';
 
 export interface LeaderChange {

@@ -1,6 +1,6 @@
 /**
  * The whole page as text, without a browser: the elements with their attributes, and after an arrow what a click does. `links` and
- * `chart` are the two canvases: a paragraph for each style, with the points in px.
+ * `chart` are the two canvases: a paragraph for each style, with the points in px. Each page after the first shows only its differences.
  */
 
 import { type ComponentChildren, isValidElement, type VNode } from 'preact';
@@ -14,6 +14,7 @@ import { FIRST_STATE, type LessonProgress, progressOf, step } from '../../../../
 import { view } from '../../../../src/extensions/pages/browser/view.ts';
 import { allLessons } from '../../../../src/extensions/pages/lesson-files.ts';
 import { type Command, command, number } from '../../../support/datadriven/command.ts';
+import { wholeOnce } from '../../../support/datadriven/differences.ts';
 import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { membersOf } from '../../../support/datadriven/values.ts';
 import { expectSoundText } from '../../../support/sound-text.ts';
@@ -119,6 +120,7 @@ const CHANGES = ['lesson', 'speed', 'held', ...Object.keys(FIRST_STATE)] as (key
 
 /** Its argument is a moment of testdata/minute.json, and its body what is different in the page's state. */
 function showCommand(what: 'page' | 'links' | 'chart'): Command {
+  const showPage = wholeOnce();
   return command({
     args: { nowMs: number },
     options: { source: z.enum(['real', 'simulated', 'recorded']).default('real') },
@@ -134,7 +136,7 @@ function showCommand(what: 'page' | 'links' | 'chart'): Command {
         shown.cluster === null ? { stride: 1, columns: [] } : columnsOf(shown.feed, shown.cluster, { nowMs: shown.nowMs, speed }, 4);
       if (what !== 'page') return painted(what, shown as ShownWithCluster, matrix).join('\n');
       const link = source === 'simulated' ? () => ({ hash: '#RUN', clicks: 2 }) : null;
-      return linesOf(view(shown, matrix, { ...controls, link, openLink: link && control('openLink') })).join('\n');
+      return showPage('page', linesOf(view(shown, matrix, { ...controls, link, openLink: link && control('openLink') })).join('\n'));
     },
   });
 }

@@ -33,5 +33,6 @@ test('an untimed row keeps its counts, and no latency, not even one that is adde
   const row = { ...values, row_locks_ms: 1, stddev_ms: 24.8 };
   const untimed = withoutTimes(row);
   expect(untimed).toMatchObject({ requests: 2, successes: 2, verdict: row.verdict, avg_latency_ms: null, max_latency_ms: null });
-  expect(Object.keys(row).filter((field) => !(field in untimed))).toEqual(['row_locks_ms', 'stddev_ms']);
+  const times = Object.entries(untimed).filter(([field, value]) => /latency|locks|stddev/.test(field) && value !== null);
+  expect(times).toEqual([]);
 });
