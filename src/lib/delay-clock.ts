@@ -57,3 +57,6 @@ export class DelayClock {
     return at + frozenMsBetween(this.#freezes, at, now);
   }
 }
+
+/** What the status of a cluster says during a freeze, and the error of a write that times out. */
+export const FROZEN_NETWORK = 'the network is frozen: no write reaches a follower until the leader gets DELETE /admin/freeze';

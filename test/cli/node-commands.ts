@@ -99,6 +99,7 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
         await client.setQuorum(nodes.nodeOf('n1').url, quorum);
       },
     }),
+    freeze: command({ run: async () => void (await client.freeze(nodes.nodeOf('n1').url)) }),
     'abandon-run': command({
       options: { quorum: number.optional(), 'n3-delay': text.optional() },
       run: async ({ quorum, 'n3-delay': delay }) => {

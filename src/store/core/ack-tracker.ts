@@ -5,6 +5,7 @@
  * error is not cancelled: it is still replicated, and may be committed later. Acks are counted per write, not by a match index as in
  * Raft, because followers receive writes in any order.
  */
+import { FROZEN_NETWORK } from '../../lib/delay-clock.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Link } from './link.ts';
 import type { Host } from './message.ts';
@@ -129,7 +130,7 @@ export class AckTracker {
   }
 
   /** Fails the requests whose deadlines have passed with `quorum_not_met`. */
-  expire(now: Ms): void {
+  expire(now: Ms, isFrozen: boolean): void {
     for (let next = this.#deadlines.next(); next !== null && next.at <= now; next = this.#deadlines.next()) {
       const { write } = next;
       const { quorum, version } = write.record;
@@ -142,7 +143,7 @@ export class AckTracker {
       const advice = `write ${formatVersion(version)} is still pending and may commit later. Read the key before you retry`;
       const missing = this.#links.filter(({ index }) => !write.acks.has(index)).map(({ node }) => node);
       this.#trace.quorumMissed(write.record, { acks: write.acks.count, quorum, missing }, now);
-      this.#fail(write, 'quorum_not_met', `${needed}, ${progress}; ${advice}`);
+      this.#fail(write, 'quorum_not_met', `${needed}, ${progress}; ${isFrozen ? `${FROZEN_NETWORK}; ` : ''}${advice}`);
     }
   }
 

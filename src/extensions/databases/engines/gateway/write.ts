@@ -6,6 +6,7 @@
  * The *copies* of a write are the replicas that have received it.
  */
 
+import { FROZEN_NETWORK } from '../../../../lib/delay-clock.ts';
 import { KvctlError } from '../../../../lib/errors.ts';
 import { count } from '../../../../lib/text.ts';
 import type { Ms } from '../../../../lib/units.ts';
@@ -101,7 +102,8 @@ export class Writer {
     network.countWrite();
     if ('hiddenUntil' in outcome) this.#recordHidden({ node, key: write.key }, outcome.hiddenUntil);
     // If the epoch changed meanwhile, the write is not acknowledged: the new primary may not be among the replicas that confirmed it.
-    if (outcome.failureReason !== null || !isSameEpoch()) throw quorumNotMetError(write.quorum, outcome, isSameEpoch());
+    if (outcome.failureReason !== null || !isSameEpoch())
+      throw quorumNotMetError(write.quorum, outcome, isSameEpoch(), network.clock.isFrozen);
     const { quorum, acks } = this.#metQuorum(write, outcome, pending);
     return {
       version: versionOf(outcome.seq),
@@ -220,11 +222,11 @@ export class Writer {
   }
 }
 
-function quorumNotMetError(required: number, outcome: WriteOutcome, isSameEpoch: boolean): KvctlError {
+function quorumNotMetError(required: number, outcome: WriteOutcome, isSameEpoch: boolean, isFrozen: boolean): KvctlError {
   const { acks, seq, failureReason } = outcome;
   const why = isSameEpoch ? failureReason : 'another node became the primary meanwhile';
   const fate = seq !== null && isSameEpoch ? 'it is kept, and may still reach them' : 'it may still be committed';
-  const message = `expected ${count(required, 'follower')} to have the write, but ${why}; ${fate}`;
+  const message = `expected ${count(required, 'follower')} to have the write, but ${why}; ${isFrozen ? `${FROZEN_NETWORK}; ` : ''}${fate}`;
   return new KvctlError('quorum_not_met', message, {
     message,
     follower_acks: acks,

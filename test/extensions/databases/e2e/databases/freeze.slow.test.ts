@@ -1,6 +1,8 @@
 /** The freeze of a database's network, through the HTTP API that a scenario uses. */
+
 import { expect, test } from 'vitest';
 import { loadState } from '../../../../../src/cluster/state/state-file.ts';
+import { FROZEN_NETWORK } from '../../../../../src/lib/delay-clock.ts';
 import { KvClient } from '../../../../../src/store/client/kv-client.ts';
 import { until } from '../../../../cluster/sandbox.ts';
 import { homePerTest } from '../../../../e2e/home-per-test.ts';
@@ -40,6 +42,14 @@ test.for(TIMEOUTS)(
     expect(await valueAt('n2', 'a')).toBe(1);
   },
 );
+
+test('the status names a freeze, and so does the error of a write', async (context) => {
+  requireEngine(context, 'redis');
+  await start('redis', '--quorum', '1');
+  await admin().freeze(urlOf('n1'));
+  await expect(admin().put(urlOf('n1'), 'a', '1', { timeoutMs: 100 })).rejects.toThrow(FROZEN_NETWORK);
+  expect(JSON.stringify(await run('status'))).toContain('DELETE /admin/freeze');
+});
 
 test('frozen time counts in no lag of a replica', async (context) => {
   requireEngine(context, 'redis');
