@@ -120,6 +120,27 @@ test('without a leader at the end `lost==0` is not met, and an expected error is
   expect(screen).not.toMatch(/no acknowledged write|a=2/);
 }, 60_000);
 
+test.each(['kill: n1', 'pause: n1'])('after `%s` as the last step, the count of the load is a lower bound', async (fault) => {
+  const { result, screen } = await run(['load: { writes: 3 }', fault], 'metrics: [lost]');
+  expect(result.sweeps[0]?.results[0]?.lost_writes?.own).toEqual({ lost: 0, is_exact: false });
+  expect(screen).toMatch(/ load ≥0 .* The run does not show whether writes were lost\. /);
+});
+
+test('the count of a load waits only for the faults before the next step that writes', async () => {
+  const { result, screen } = await run(['load: { writes: 3 }', 'put: { key: a, value: 1 }', 'kill: n1'], 'metrics: [lost]');
+  expect([result.sweeps[0]?.results[0]?.lost_writes?.own.is_exact, result.lost_writes?.is_exact]).toEqual([true, false]);
+  expect(screen).toContain('The run does not show whether writes were lost.');
+});
+
+test.each(['put: { key: a, value: 1 }', 'del: { key: a }', 'stale-reads: { writes: 1, after: [0ms] }'])(
+  'no freeze is in time for a delay of 1 µs, so after `%s`, a limit on the lost writes proves nothing',
+  async (write) => {
+    const steps = ['network: { delay: 0.001 }', write, 'parity: now', 'kill: n1', 'promote: { node: n2, force: true }'];
+    const { result } = await run(steps, 'expect: { all: [lost_total<5] }', 5);
+    expect(result.lost_writes?.late_crash).toMatchObject({ fault: 'kill n1', cause: 'network_ran' });
+  },
+);
+
 test('`lost` counts what later steps lose, and is exact in the expectations and in the CSV file', async () => {
   const steps = ['partition: n1', 'load: { writes: 20 }', 'kill: n1', 'promote: { node: n2, force: true }'];
   const { result, home, folder } = await run(steps, 'expect: { all: [lost==0, lost==20, lost/ok==1] }', 99);

@@ -93,6 +93,28 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   expect(readdirSync(join(folder, 'charts'))).toEqual(expect.arrayContaining(charts));
 });
 
+test('the network is frozen from the last write to the promotion, so a crash loses the writes that were on their way', async () => {
+  const home = homeOfTest();
+  const [file, out] = [join(home.path, 'crash.yaml'), join(home.path, 'run')];
+  const after = [
+    'quorum: 0',
+    'network: { delay: 0 }',
+    'heal: all',
+    'pause: n1',
+    'resume: n1',
+    'kill: n1',
+    'promote: { node: n2, force: true }',
+  ];
+  const steps = ['partition: n3', `{ load: { writes: 5, keys: 100000 }, after: [${after}] }`];
+  writeFileSync(file, `{ name: crash, cluster: { followers: 2, quorum: 0, store: memory, delay: 5000 }, steps: [${steps}] }`);
+  const { exitCode, stderr } = await runHere(home, ['run', file, '--initial-warmup', '0', '--no-report', '--out', out]);
+  expect(exitCode, stderr).toBe(0);
+  const { sweeps, freezes, lost_writes: total }: RunResult = JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8'));
+  expect(freezes?.at(-1)).toEqual({ from_ms: expect.closeTo(sweeps[0]?.results[0]?.ended_ms ?? 0, 1), until_ms: expect.anything() });
+  expect(freezes).toHaveLength(2);
+  expect(total).toEqual({ acknowledged: 5, lost: 5, is_exact: true, after: expect.arrayContaining(['kill n1']) });
+});
+
 test('a sweep without a majority shows which quorums fail, and a later load has the quorum of the file', async () => {
   const home = homeOfTest();
   const file = join(home.path, 'down.yaml');

@@ -17,7 +17,7 @@ import { setLatest } from './latest.ts';
  * The format of all files of a run's directory together, stored in outcome.json. A new shape of these files gets a new number, a step in
  * migration/, and a sample in test/released/testdata/runs.
  */
-export const RUN_FORMAT = 6;
+export const RUN_FORMAT = 7;
 
 /** The files of a run's directory, which also has charts below `charts/`. */
 export const RUN_FILES = {

@@ -26,7 +26,8 @@ import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { FORMAT_3, format3Schema } from './migration/format-3.ts';
 import { migrateSamples, migrateSummary } from './migration/from-format-3.ts';
 import { FORMAT_4, migrateFormat4 } from './migration/from-format-4.ts';
-import { FORMAT_5, migrateFormat5 } from './migration/from-format-5.ts';
+import { FORMAT_5, format5Schema, migrateFormat5 } from './migration/from-format-5.ts';
+import { FORMAT_6, format6Schema, migrateFormat6 } from './migration/from-format-6.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result' | 'lag'> {
@@ -68,7 +69,9 @@ export async function readRun(dir: string, kinds: readonly RunKind[] = []): Prom
   const { format, ending, started_at: startedAt, command, runs: runsOfSeries } = await readOutcome(dir);
   const remarks = ending === 'running' ? ['this run has not ended, or was killed: what it had measured by then is shown'] : [];
   const environment = await readDocument(dir, RUN_FILES.environment, environmentSchema);
-  const ofCore = await readSummary(dir, format);
+  const found = await readSummary(dir, format);
+  // The summary is stored before its step ends, so it is unknown how far a killed run got after that.
+  const ofCore = ending === 'running' ? { ...found, steps: found.steps.filter(({ status }) => status !== 'skipped') } : found;
   const runKind = kindOf(ofCore, kinds);
   const summary = withFacts({ ...ofCore, ...(runKind && checkDocument(dir, RUN_FILES.summary, ofCore, runKind.schema)) }, runKind);
   const stored = await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks);
@@ -111,8 +114,13 @@ async function readSummary(dir: string, format: number): Promise<RunResult> {
   if (summary === null)
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   if (format === RUN_FORMAT) return checkDocument(dir, RUN_FILES.summary, summary, runSchema);
-  if (format === FORMAT_5) return migrateFormat5(checkDocument(dir, RUN_FILES.summary, summary, runSchema));
-  // The earlier formats have no `after`, so `migrateFormat5` would not change them.
+  return migrateFormat6(await readAsFormat6(dir, format, summary));
+}
+
+async function readAsFormat6(dir: string, format: number, summary: object): Promise<RunResult> {
+  if (format === FORMAT_6) return checkDocument(dir, RUN_FILES.summary, summary, format6Schema);
+  if (format === FORMAT_5) return migrateFormat5(checkDocument(dir, RUN_FILES.summary, summary, format5Schema));
+  // The earlier formats have no `after`, and always read the replicas, so `migrateFormat5` would not change them.
   if (format === FORMAT_4) return migrateFormat4(checkDocument(dir, RUN_FILES.summary, summary, runSchema));
   // The migration can do without the plan, so a damaged one is no error.
   const spec = await readJson(dir, RUN_FILES.spec).catch(() => null);
@@ -229,7 +237,7 @@ export type RowSample = z.infer<typeof rowSampleSchema>;
 const rowLagSchema = lagSampleSchema.extend({ row: z.string() });
 
 const outcomeSchema = z.object({
-  format: z.literal([FORMAT_3, FORMAT_4, FORMAT_5, RUN_FORMAT], {
+  format: z.literal([FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, RUN_FORMAT], {
     error: ({ input }) => `expected ${FORMAT_3} to ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}`,
   }),
   /** `running` until the run has ended, and forever if it was killed. */

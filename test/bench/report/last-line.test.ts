@@ -36,7 +36,7 @@ test.each([
 
 test.each([
   [0, true, 'ok: all writes were acknowledged; no acknowledged write was lost', 'The scenario ran to its end.'],
-  [0, false, 'ok: all writes were acknowledged', 'The scenario ran to its end.'],
+  [0, false, 'ok: all writes were acknowledged', 'The run does not show whether writes were lost.'],
   [2, false, 'ok: the run has no expectations', 'At least 2 of 3 acknowledged writes were lost, after "kill n1".'],
   [3, false, 'ok: the run has no expectations', '3 of 3 acknowledged writes were lost, after "kill n1".'],
 ])('with %d lost writes, exactly: %s, the last line is "%s"', (lost, isExact, line, headline) => {

@@ -135,9 +135,11 @@ test('the headline has the losses in one sentence, and then the claim in place o
   expect(headline).toEqual({ text: 'Lost: 4 of 50 writes in 4 of 6 rows.', reason: 'It works.' });
 });
 
-test('the range has the bound and the mark of any row', () => {
+test('the headline has the bound and the mark of any row', () => {
   const unknown = (row: Row): Partial<Row> => lostIn(0, row.quorum !== 2);
-  expect(documentOf(grid({ metrics: ['lost'] }, { override: unknown })).headline.text).toBe('Lost writes: ≥0.');
+  expect(documentOf(grid({ metrics: ['lost'] }, { override: unknown })).headline.text).toBe(
+    'The run does not show whether writes were lost.',
+  );
   const busy = ({ quorum }: Row): Partial<Row> => reliabilityOf(quorum === 3 ? [{ code: 'machine_busy' }] : []);
   expect(documentOf(grid({}, { override: busy })).headline.text).toBe('Mean latency of a write: between 102 ms and 202 ms (?).');
 });

@@ -113,10 +113,15 @@ test('a row is stored before the steps that follow its load, and is kept if Ctrl
   await until('n2 leads', async () => (await statusAt(`http://127.0.0.1:${port + 1}`))?.phase === 'open', 120_000);
   const samples = join(home.path, 'run/samples.ndjson');
   const storedEarly = readFileSync(samples, 'utf8');
+  // A run that is killed now leaves these files.
+  const killed = await home.kvctl(['report', join(home.path, 'run')]);
+  expect(killed.stdout).toContain('The run does not show whether writes were lost.');
+  expect(killed.stdout).not.toContain('never began');
   child.kill('SIGINT');
   await ended;
   expect(linesOf(storedEarly)).toHaveLength(30);
   expect(summaryOf(home)).toMatchObject({ verdict: 'interrupted', sweeps: [{ results: [{ successes: 30 }] }] });
+  expect(summaryOf(home).sweeps[0]?.results[0]?.lost_writes?.own).toEqual({ lost: 0, is_exact: false });
   expect(linesOf(readFileSync(samples, 'utf8'))).toHaveLength(30);
 });
 

@@ -20,7 +20,7 @@ test('no write is faster than a delay of 1 µs, so a limit on the lost writes is
   const { exitCode, stdout, result } = await run({
     metrics: ['lost'],
     cluster: { followers: 2, quorum: 0, delay: 0.001 },
-    steps: [{ name: 'crash', load: { writes: 5 }, after: [{ restart: 'leader' }] }],
+    steps: [{ name: 'crash', load: { writes: 5 }, after: [{ kill: 'n1' }, { promote: { node: 'n2', force: true } }] }],
     expect: { crash: ['lost==0'] },
   });
   expect(stdout).toContain('Lost writes: none (?).');

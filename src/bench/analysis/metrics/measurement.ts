@@ -11,7 +11,7 @@ import type { Bound } from './bound.ts';
 type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 type OfPhase = Pick<Phase, 'quorum' | 'unreplicated' | 'mean_ms' | 'ci95_ms' | 'median_ms' | 'p95_ms' | 'p99_ms' | 'lag'>;
 
-/** A caveat of a row, a load that mostly waited for its last responses, or a fault of the leader that came too late (late-crash.ts). */
+/** A caveat of a row, a load that mostly waited for its last responses, or a fault of the leader that came too late (last-write.ts). */
 export type Doubt = Caveat['code'] | 'ramp_down' | 'late_crash';
 
 export interface Marks {

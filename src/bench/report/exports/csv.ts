@@ -50,12 +50,8 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     const record = { step, threshold, got, is_met: Number(is_met) };
     return bound ? { ...record, bound } : record;
   });
-  // The fields that are named here and not used are left out of the records.
-  const marks = result.marks.map(({ groups, by, is_forced, is_alone, gathered_from, quorum, began_ms, stopped_ms, ...mark }) => ({
-    ...mark,
-    nodes: mark.nodes.join(' '),
-  }));
-  // The total is left out if the run `is_undisturbed`: no leader was killed, restarted or replaced after a write.
+  const marks = result.marks.map(({ kind, text, nodes, at_ms, until_ms }) => ({ kind, text, nodes: nodes.join(' '), at_ms, until_ms }));
+  // The total is left out if the run `is_undisturbed`: nothing happened to the leader after a write.
   const hasLossTotal = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [
     ...tagRecords('row', sweepRows(result)),

@@ -123,16 +123,10 @@ function comparisonsOf(line: Line): Pick<Load, 'atLastAck' | 'settled'> {
   return isStep(line) ? { atLastAck: line.rows, settled: line.rows } : line;
 }
 
-/** Returns true if the load has neither a trace nor a reading of its replicas. A run of format 5 has none before a fault of the leader. */
-function wasNotRead({ lastRow: { parity_method: method } }: Load): boolean {
-  return method?.source === 'read' && method.read_after_ms === null && method.waited_ms === undefined;
-}
-
 /** Returns undefined if the followers were compared with the leader. Any other load has no line in the table. */
 function whyNotCompared(load: Load): string | undefined {
   if (stayedDifferent(load)) return undefined;
-  if (load.ended_without_leader) return 'the leader did not respond';
-  return wasNotRead(load) ? 'a fault of the leader followed at once' : undefined;
+  return load.ended_without_leader ? 'the leader did not respond' : load.not_compared;
 }
 
 /** Returns a sentence for each reason why loads were not compared. */

@@ -45,6 +45,7 @@ export class Story {
 
   get audit(): Audit {
     const { isCountPending, lossPeriods } = this.ledger;
+    this.ledger.confirm(this.#steps);
     const ending = { isComplete: true, isDisturbed: true, hasEndedWithoutLeader: isCountPending };
     return {
       ...ending,
@@ -75,6 +76,7 @@ export class Story {
       this.#load.own.push(...ledger.add([{ ...write, quorum: 'none', kind: 'put', ...WRITES[verb] }], step));
     } else if (verb === 'failed-del') ledger.addDeleteAttempt(first, atMs);
     else if (verb === 'step' || verb === 'row') {
+      ledger.confirm(this.#steps);
       this.#steps.push(new StepTally(first, verb === 'row' ? 'sweep' : first));
       this.#load = { beganMs: atMs, earlier: earlierWrites(ledger, atMs), own: [] };
       this.#proof = null;

@@ -110,6 +110,7 @@ function checkRequests(run: RawRun, sentences: readonly string[]): string[] {
 
 /** A load whose cell is `≥0` must be named, because it would otherwise seem to have lost nothing. */
 function checkUnknownLosses(run: RawRun, sentence: string, counted: readonly Reading[]): string[] {
+  if (OF_UNKNOWN_LOSSES.test(sentence)) return [];
   const unknown = counted.filter(({ value, words, load }) => value === 0 && words !== '#' && !isInMatrix(load, run));
   const isNamed = ({ where, load, step }: Reading): boolean =>
     sentence.includes(where.trim()) || clausesIn(sentence).clauses.some(({ place }) => namesRow(place, load.name, step));

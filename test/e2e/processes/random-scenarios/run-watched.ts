@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { stringify } from 'yaml';
 import type { RunResult } from '../../../../src/bench/analysis/schemas/result-schema.ts';
-import type { PlanRun, StepData, StepOutcome } from '../../../../src/bench/execute/execute-plan.ts';
+import type { ExperimentEvent, PlanRun, StepData, StepOutcome } from '../../../../src/bench/execute/execute-plan.ts';
 import type { Step } from '../../../../src/bench/plan/plan.ts';
 import { type Experiment, runExperiment } from '../../../../src/bench/run-experiment.ts';
 import { loadScenario } from '../../../../src/bench/scenario/loader.ts';
@@ -16,7 +16,14 @@ import { engines } from '../../../support/engines.ts';
 import { homeOfTest } from '../../home-per-test.ts';
 import type { Acknowledged } from './loss-judge.ts';
 
-type Watcher<Seen> = (ended: { readonly step: Step; readonly cluster: ExperimentCluster }) => Promise<Seen>;
+interface EndedStep {
+  readonly step: Step;
+  readonly cluster: ExperimentCluster;
+  /** The nodes that a step has paused. A request to them would get no response. */
+  readonly pausedNodes: ReadonlySet<string>;
+}
+
+type Watcher<Seen> = (ended: EndedStep) => Promise<Seen>;
 
 interface WatchedStep<Seen> {
   readonly step: Step;
@@ -30,6 +37,8 @@ interface WatchedStep<Seen> {
 interface WatchedRun<Seen> {
   readonly steps: readonly WatchedStep<Seen>[];
   readonly result: RunResult;
+  /** For each step, the result of a run that is interrupted or killed right after it. */
+  readonly resultsSoFar: readonly RunResult[];
   /** The scenario's file. */
   readonly text: string;
   readonly home: Home;
@@ -38,7 +47,7 @@ interface WatchedRun<Seen> {
 }
 
 const ignore = (): void => undefined;
-const UNOBSERVED = { onStart: ignore, onEvent: ignore, onEnd: async () => undefined, whileReporting: async () => null };
+const UNOBSERVED = { onStart: ignore, onEnd: async () => undefined, whileReporting: async () => null };
 
 export async function runWatched<Seen>(scenario: object, seed: number, afterStep: Watcher<Seen>): Promise<WatchedRun<Seen>> {
   const home = homeOfTest();
@@ -52,10 +61,12 @@ export async function runWatched<Seen>(scenario: object, seed: number, afterStep
   const steps: WatchedStep<Seen>[] = [];
   const openTestbed = watchedTestbed(afterStep, steps);
   const experiment = { plan: { ...plan.value, initialWarmUp: 0 }, description: [], out, report: false, openTestbed };
-  const context = { out: { note: ignore, warn: ignore }, observer: UNOBSERVED, command: 'kvctl run', isWide: false };
+  const resultsSoFar: RunResult[] = [];
+  const onEvent = (event: ExperimentEvent): void => void (event.kind === 'finished' && resultsSoFar.push(event.result));
+  const context = { out: { note: ignore, warn: ignore }, observer: { ...UNOBSERVED, onEvent }, command: 'kvctl run', isWide: false };
   const { error, result } = await runExperiment(experiment, { engines, ...context, signal: new AbortController().signal });
   expect(error, text).toBeNull();
-  return { steps, result, text, home, out };
+  return { steps, result, resultsSoFar, text, home, out };
 }
 
 function watchedTestbed<Seen>(afterStep: Watcher<Seen>, steps: WatchedStep<Seen>[]): NonNullable<Experiment['openTestbed']> {
@@ -64,6 +75,7 @@ function watchedTestbed<Seen>(afterStep: Watcher<Seen>, steps: WatchedStep<Seen>
     const cluster = await startTemporaryCluster(plan.testbed.spec, options);
     const testbed = await ClusterTestbed.open(plan, async () => cluster);
     const execute = testbed.execute.bind(testbed);
+    const pausedNodes = new Set<string>();
     testbed.execute = async (step: Step, run: PlanRun): Promise<StepOutcome | null> => {
       const writes: Acknowledged[] = [];
       const keep = (data: StepData): Promise<void> => {
@@ -72,7 +84,9 @@ function watchedTestbed<Seen>(afterStep: Watcher<Seen>, steps: WatchedStep<Seen>
         return run.keep(data);
       };
       const outcome = await execute(step, { ...run, keep });
-      steps.push({ step, outcome, writes, seen: await afterStep({ step, cluster }) });
+      if ('action' in step && step.action.kind === 'pause') pausedNodes.add(step.action.nodes);
+      if ('action' in step && step.action.kind === 'resume') pausedNodes.delete(step.action.nodes);
+      steps.push({ step, outcome, writes, seen: await afterStep({ step, cluster, pausedNodes }) });
       return outcome;
     };
     return testbed;

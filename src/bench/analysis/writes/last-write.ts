@@ -1,0 +1,79 @@
+/**
+ * Follows the last acknowledged write of a step until the leader is replaced, and then decides whether the crash came too late for it.
+ * With a delay of 500 ms and 20 writes/s, a crash at quorum 0 loses 10 writes. If the network runs for 100 ms before the freeze, it loses 8.
+ *
+ * The *sources* of a new leader are the node itself, and the followers from which it gathers. A write survives if it has reached one.
+ */
+import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
+import type { Ms } from '../../../lib/units.ts';
+import type { LateCrash } from '../late-crash.ts';
+
+/** The fraction of a delay for which the network may run. It saves about the same fraction of the writes. */
+const MAX_RUNNING_FRACTION = 0.1;
+
+export interface SentWrite {
+  /** The number of followers that it has waited for. */
+  readonly quorum: number;
+  readonly latencyMs: Ms;
+  /** The delays of the followers that could receive it. */
+  readonly delays: ReadonlyMap<string, Distribution>;
+}
+
+/** A step after the write, at its beginning. */
+export interface LaterStep {
+  readonly title: string;
+  readonly isFrozen: boolean;
+  /** How long the network has run since the write, without the time that its own step has given to the followers. */
+  readonly ranMs: Ms;
+  readonly canReceive: (follower: string) => boolean;
+}
+
+interface Follower {
+  readonly id: string;
+  readonly delay: Distribution;
+  /** True if it has no delay, or if the file has let the network run while the follower could receive the write. */
+  hadTime: boolean;
+  /** The last step at whose beginning it could still receive the write. */
+  lastStep: LaterStep | null;
+}
+
+export class LastWrite {
+  readonly #write: SentWrite;
+  readonly #followers: readonly Follower[];
+
+  constructor(write: SentWrite) {
+    this.#write = write;
+    this.#followers = [...write.delays].map(([id, delay]) => ({ id, delay, hadTime: quantileOf(delay, 1) === 0, lastStep: null }));
+  }
+
+  /** True if no later crash can come too late for this write. */
+  get hadTime(): boolean {
+    return this.#followers.every(({ hadTime }) => hadTime);
+  }
+
+  beforeStep(step: LaterStep): void {
+    for (const follower of this.#followers.filter(({ id }) => step.canReceive(id))) {
+      follower.hadTime ||= !step.isFrozen;
+      follower.lastStep = step;
+    }
+  }
+
+  /**
+   * Returns why the count of the write's step may be too low. The cause `slow_write` holds only if that count turns out to be 0, because at
+   * quorum 0 a timely crash loses at least the last write.
+   */
+  lateCrash(isSource: (follower: string) => boolean): LateCrash | undefined {
+    const { quorum, latencyMs } = this.#write;
+    const sources = this.#followers.filter(({ id }) => isSource(id));
+    const [nearest] = sources.toSorted((a, b) => quantileOf(a.delay, 0.5) - quantileOf(b.delay, 0.5));
+    if (!nearest?.lastStep || sources.some(({ hadTime }) => hadTime)) return undefined;
+    // The write can be lost only if its whole quorum can consist of other followers that are faster than every source.
+    const atSourceMs = Math.min(...sources.map(({ delay }) => quantileOf(delay, 1)));
+    const faster = this.#followers.filter(({ id, delay }) => !isSource(id) && quantileOf(delay, 0) < atSourceMs);
+    if (faster.length < quorum) return undefined;
+    const { title: fault, ranMs } = nearest.lastStep;
+    // The shortest delay of `0-1000` is 0, so the median stands for the delay.
+    if (ranMs > MAX_RUNNING_FRACTION * quantileOf(nearest.delay, 0.5)) return { fault, cause: 'network_ran', ms: ranMs };
+    return quorum === 0 ? { fault, cause: 'slow_write', ms: latencyMs } : undefined;
+  }
+}

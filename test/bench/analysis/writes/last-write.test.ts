@@ -1,0 +1,56 @@
+/** When a crash comes too late for the last write of a step. */
+import { expect, test } from 'vitest';
+import { LastWrite } from '../../../../src/bench/analysis/writes/last-write.ts';
+import { type Distribution, parseDistribution } from '../../../../src/lib/distribution.ts';
+
+interface Crash {
+  /** The delays of n2, n3 and so on. */
+  readonly delays?: readonly string[];
+  readonly quorum?: number;
+  readonly ranMs?: number;
+  /** The followers whose writes the new leader has. */
+  readonly sources?: readonly string[];
+  /** The network runs in `wait`. After `kill ID` or `partition ID`, that node sends and receives nothing. */
+  readonly steps?: readonly string[];
+}
+
+function lateCrashOf({ delays = ['100', '100'], quorum = 0, ranMs = 0, sources = ['n2', 'n3'], steps = ['kill n1'] }: Crash): string {
+  const byId = delays.map((text, index) => [`n${index + 2}`, (parseDistribution(text) as { value: Distribution }).value] as const);
+  const write = new LastWrite({ quorum, latencyMs: 2, delays: new Map(byId) });
+  const away = new Set<string>();
+  for (const title of [...steps, 'promote']) {
+    write.beforeStep({ title, isFrozen: title !== 'wait', ranMs, canReceive: (id) => !away.has('n1') && !away.has(id) });
+    away.add(title.split(' ')[1] ?? '');
+  }
+  const crash = write.lateCrash((id) => sources.includes(id));
+  return crash === undefined ? 'no mark' : `${crash.cause} before ${crash.fault}`;
+}
+
+const LATE = 'network_ran before kill n1';
+const UNLESS_LOST = 'slow_write before kill n1';
+
+test.each<[string, Crash, string]>([
+  ['the network may run for a tenth of the delay', { ranMs: 10 }, UNLESS_LOST],
+  ['it may not run for longer', { ranMs: 11 }, LATE],
+  ['the median stands for a range of delays', { delays: ['0-1000', '0-1000'], ranMs: 49 }, UNLESS_LOST],
+  ['and not its upper end', { delays: ['0-1000', '0-1000'], ranMs: 51 }, LATE],
+  ['the nearest source decides', { delays: ['2000', '10'], ranMs: 2 }, LATE],
+  ['a near follower that is no source does not', { delays: ['2000', '10'], ranMs: 2, sources: ['n2'] }, UNLESS_LOST],
+  ['a source without a delay has every write', { delays: ['100', '0'], ranMs: 50 }, 'no mark'],
+  ['a wait gives the followers time', { ranMs: 50, steps: ['wait', 'kill n1'] }, 'no mark'],
+  ['also after the crash of another follower', { ranMs: 50, steps: ['kill n3', 'wait', 'kill n1'], sources: ['n2'] }, 'no mark'],
+  ['but not after that of the leader', { ranMs: 50, steps: ['kill n1', 'wait'] }, LATE],
+  [
+    'nor to a follower that is cut off',
+    { ranMs: 50, steps: ['partition n2', 'wait', 'kill n1'], sources: ['n2'] },
+    'network_ran before partition n2',
+  ],
+  ['a promotion that gathers from all followers keeps a write of quorum 1', { quorum: 1, ranMs: 50 }, 'no mark'],
+  ['so does that of the nearest follower', { quorum: 1, delays: ['10', '100'], ranMs: 50, sources: ['n2'] }, 'no mark'],
+  ['that of a far follower may not', { quorum: 1, delays: ['10', '100'], ranMs: 50, sources: ['n3'] }, LATE],
+  ['above quorum 0, a timely crash may lose nothing', { quorum: 1, delays: ['10', '100'], sources: ['n3'] }, 'no mark'],
+  ['one faster follower is no quorum of 2', { quorum: 2, delays: ['10', '100'], ranMs: 50, sources: ['n3'] }, 'no mark'],
+  ['a write that was sent to no source is lost at any time', { ranMs: 50, sources: ['n4'] }, 'no mark'],
+])('%s', (_, crash, expected) => {
+  expect(lateCrashOf(crash)).toBe(expected);
+});
