@@ -4,6 +4,7 @@
  *
  * The times of a whole start are for information only, because they depend on the machine.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import { checkFile } from '../../src/store/node/store/check.ts';
 import { openSqliteStore } from '../../src/store/node/store/sqlite.ts';
 import { DATA_FILE, openWriter, queryNumber, ROW_COLUMNS } from '../../src/store/node/store/sqlite-format.ts';
 import { median } from './cluster.ts';
+import { MISSED_TARGET } from './targets.ts';
 
 const ROUNDS = 5;
 const BATCH = 100_000;
@@ -42,7 +44,7 @@ try {
   process.stdout.write(
     `checking ${keys} keys takes ${ratio.toFixed(1)} × reading them, goal ${GOAL}: ${ratio <= GOAL ? 'met' : 'missed'}\n`,
   );
-  process.exitCode = ratio <= GOAL ? 0 : 1;
+  process.exitCode = ratio <= GOAL ? 0 : MISSED_TARGET;
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }

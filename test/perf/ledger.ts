@@ -2,11 +2,13 @@
  * `npm run bench ledger` measures the CPU time that the ledger of acknowledged writes takes for a scenario, and for one with ten times the
  * writes and restarts. Each round writes 500 keys, and restarts the leader, which is then read.
  */
+
 import { type LedgerWrite, StepTally, type Version } from '../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../src/bench/analysis/writes/ledger.ts';
 import { earlierWrites, readableWrites } from '../../src/bench/analysis/writes/readable-writes.ts';
 import { traitsOf } from '../../src/traits/traits.ts';
 import { median } from './cluster.ts';
+import { MISSED_TARGET } from './targets.ts';
 
 const KEYS = 500;
 const ROUNDS = 8;
@@ -27,7 +29,7 @@ for (const store of ['sqlite', 'memory', 'redis'] as const) {
     const ratio = median(pairs.map(({ smallMs, largeMs }) => largeMs / smallMs));
     const largeMs = median(pairs.map((pair) => pair.largeMs));
     console.log(`${store}, restart ${place}: ${ratio.toFixed(1)} times the CPU time (${largeMs.toFixed(0)} ms); target: at most ${TARGET}`);
-    if (ratio > TARGET) process.exitCode = 1;
+    if (ratio > TARGET) process.exitCode = MISSED_TARGET;
   }
 }
 

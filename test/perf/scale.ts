@@ -4,6 +4,7 @@
  *
  * The commands run on a cluster of two followers. A command without any task takes about 0.2 s and 70 MB, which is in every value.
  */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { randomHistory } from '../history/histories.ts';
 import { withCluster, writeKeys } from './cluster.ts';
 import { kvctl } from './command.ts';
 import { historyLines } from './history-lines.ts';
+import { MISSED_TARGET } from './targets.ts';
 
 const SIZES = [1_000, 10_000, 100_000] as const;
 /** Measured values vary, so growth up to this factor above the size's counts as proportional. */
@@ -62,7 +64,7 @@ try {
     await measure('check-history, 50 clients on one key', ['check-history', file]);
   }
   const isMet = print(costs);
-  process.exitCode = isMet ? 0 : 1;
+  process.exitCode = isMet ? 0 : MISSED_TARGET;
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }

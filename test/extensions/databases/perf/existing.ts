@@ -8,11 +8,13 @@
  * Other programs only add time. So after a miss, both sides are measured twice more in turns, and the lowest mean of each side counts.
  * `repeated` is the number of such rows.
  */
+
 import { loadavg } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '../../../../src/lib/prng.ts';
 import { Home } from '../../../cli/kvctl.ts';
+import { MISSED_TARGET } from '../../../perf/targets.ts';
 import { printedRows } from '../printed-settings.ts';
 import { twoWayLink } from '../two-way-link.ts';
 import { type Load, timeWrites } from './existing-client.ts';
@@ -158,4 +160,4 @@ async function examine(seed: number): Promise<void> {
 
 for (let index = 0; index < Number(options.count); index++) await examine(Number(options.first) + index);
 console.log(totals);
-if (totals.wrong + totals.missing > 0) process.exitCode = 1;
+if (totals.wrong + totals.missing > 0) process.exitCode = MISSED_TARGET;
