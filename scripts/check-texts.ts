@@ -3,6 +3,7 @@ import { wrongFailureNumbers } from './lint/failure-numbers.ts';
 import { invalidForms } from './lint/github-files.ts';
 import { brokenLinks, missingNamedPages, missingSecurityTests } from './lint/links.ts';
 import { incompleteLists } from './lint/lists.ts';
+import { missingRealCases } from './lint/real-cases.ts';
 import { backtrackingExpressions } from './lint/regular-expressions.ts';
 import { testsThatNeverRun } from './lint/test-sets.ts';
 
@@ -13,6 +14,7 @@ const checks = [
   wrongFailureNumbers,
   incompleteLists,
   testsThatNeverRun,
+  missingRealCases,
   invalidForms,
   backtrackingExpressions,
 ];

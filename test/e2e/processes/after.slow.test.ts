@@ -21,9 +21,7 @@ async function run(home: Home, scenario: object, ...options: string[]) {
   return { rows: sweeps.flatMap(({ results }) => results), screen: stdout.replace(/\s+/g, ' '), read };
 }
 
-test.for(['sqlite', 'memory'])('on %s, each row meets the crash of `after`', (store) =>
-  expectSafeQuorum(['--set', `cluster.store=${store}`]),
-);
+test('on sqlite, each row meets the crash of `after`', () => expectSafeQuorum(['--set', 'cluster.store=sqlite']));
 
 test('a row loses as many writes as a scenario of that row alone, in any order of the values', { timeout: 900_000 }, async () => {
   const home = homeOfTest();

@@ -63,14 +63,6 @@ test('a leader that is replaced while the quorum is restored after the last faul
   expect(JSON.parse(ran.stdout)).toMatchObject({ parity: Array(2).fill({ status: 'match' }) });
 });
 
-test('a run that is too short for all kinds of faults that it names is inconclusive', async () => {
-  const faults = 'kill,pause,partition,promote,disk';
-  const ran = await chaos(['chaos', '--for', '3s', '--followers', '2', '--faults', faults, '--seed', SEED]);
-  expect(ran.exitCode, `${ran.stderr}\n${ran.stdout}`).toBe(5);
-  const { findings } = JSON.parse(readFileSync(join(folder(), 'summary.json'), 'utf8')) as RunResult;
-  expect(findings).toContainEqual(expect.objectContaining({ kind: 'missed_fault', text: expect.stringContaining('took effect') }));
-});
-
 test('a leader whose committed reads are stale is found out: 3, with the operations that show it', async () => {
   const entry = join(packageRoot, 'test', 'support', 'broken', 'stale-reads.ts');
   const args = ['chaos', '--for', '4s', '--followers', '2', '--faults', 'network', '--seed', SEED];

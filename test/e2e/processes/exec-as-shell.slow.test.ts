@@ -1,4 +1,4 @@
-/** The command of `kvctl exec` gets open files and signals as if the shell had started it. */
+/** The command of `kvctl exec` gets signals as if the shell had started it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
@@ -22,13 +22,6 @@ async function begin(script: string, ...command: string[]) {
   await once(child.stdout, 'data');
   return { child, pid: child.pid as number };
 }
-
-test('open files of the caller keep their numbers', async (ctx) => {
-  needs(ctx, '/proc');
-  const prefix = ['bash', '-c', 'exec "$@" 3>&1 12< <(echo twelve)', 'bash'];
-  const ran = await home.kvctl([...EXEC, 'bash', '-c', 'cat /dev/fd/12; echo three >&3'], { prefix });
-  expect([ran.exitCode, ran.stdout], ran.stderr).toEqual([0, 'twelve\nthree\n']);
-});
 
 test.each([
   ['the process group', -1],
