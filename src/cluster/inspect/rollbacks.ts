@@ -23,10 +23,10 @@ const ANSWER_MS: Ms = 5_000;
 const JOIN_MS: Ms = 3_000;
 const POLL_MS: Ms = 25;
 
-/** Returns the warning about a node's `unseen_rollbacks`. */
+/** Returns the warning about a node's `unseen_rollbacks`. That is a lower bound, because a node keeps only the last write of each key. */
 export function formatRollbacks(cluster: Cluster, node: string, unseen: number): string {
   const command = commandLine(`list --rolled-back --node ${node}`, optionOf(cluster));
-  return `${node} rolled back ${count(unseen, 'write')} that may have been acknowledged; \`${command}\` shows ${unseen === 1 ? 'it' : 'them'}`;
+  return `${node} rolled back at least ${count(unseen, 'write')} that may have been acknowledged; \`${command}\` shows ${unseen === 1 ? 'it' : 'them'}`;
 }
 
 /** Returns a warning for each node, after a command that may have made nodes join a newer leader. It waits a moment until they have. */

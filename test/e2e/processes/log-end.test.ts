@@ -77,7 +77,7 @@ test('a rollback that may lose an acknowledged write is reported until it was li
   loseMark('n2');
   await kvctl('restart n2,n3');
   await succeed('promote n2');
-  const warning = 'n1 rolled back 1 write that may have been acknowledged; `kvctl list --rolled-back --node n1` shows it';
+  const warning = 'n1 rolled back at least 1 write that may have been acknowledged; `kvctl list --rolled-back --node n1` shows it';
   // The second restart shows that the node has stored the warning.
   for (const words of ['restart n1', 'restart n1']) expect((await kvctl(words)).stderr).toContain(warning);
   await succeed('list other --rolled-back --node n1');
