@@ -29,13 +29,15 @@ export function comparison(shown: ShownWithCluster, controls: Controls): Compari
   const { runs, failures, events } = compared;
   const missing = runs[0].lost - runs[0].columns.filter((column) => column?.fate === 'lost').length;
   const same = failures === 1 ? 'the same failure' : `the same ${failures} failures`;
+  // A simulation runs again. On a real cluster, the second run is computed from the acks of the first one.
+  const about = shown.source === 'simulated' ? '' : 'about ';
   const hasFate = (fate: Fate): boolean => runs.some(({ columns }) => columns.some((column) => column?.fate === fate));
   return {
-    ...said(compared),
+    ...said(compared, about),
     picture: el(
       'section',
       { class: 'comparison', 'aria-label': 'Two runs' },
-      el('div', { class: 'runs' }, run(runs[0], count(failures, 'failure')), run(runs[1], same)),
+      el('div', { class: 'runs' }, run(runs[0], count(failures, 'failure')), run(runs[1], same, about)),
       el('p', { class: 'events' }, 'In both runs: ', ...events.map((text) => el('span', { class: 'event' }, text))),
       el(
         'p',
@@ -56,7 +58,7 @@ function key(mark: string, text: string): VNode {
   return el('span', {}, el('strong', {}, mark), text);
 }
 
-function said({ runs }: Compared): Pick<Comparison, 'finding' | 'reason'> {
+function said({ runs }: Compared, about: string): Pick<Comparison, 'finding' | 'reason'> {
   const [first, second] = runs;
   const who = count(second.quorum, 'follower');
   if (second.lost > 0) {
@@ -68,7 +70,7 @@ function said({ runs }: Compared): Pick<Comparison, 'finding' | 'reason'> {
   const isLedSooner = first.columns.some((column, index) => column?.fate === 'lost' && second.columns[index]?.fate === 'acknowledged');
   const again = canWrite(second.cluster, second.quorum) ? ', and can write again' : '';
   const next = isLedSooner ? ' until another node led' : again;
-  const price = priceOf(first, second);
+  const price = priceOf(first, second, about);
   const [writes, clients] = first.lost === 1 ? ['write', 'its client'] : [`${first.lost} writes`, 'their clients'];
   return {
     finding: `Waiting for ${who} loses nothing in the same failures.`,
@@ -77,7 +79,7 @@ function said({ runs }: Compared): Pick<Comparison, 'finding' | 'reason'> {
 }
 
 /** Returns the worst consequence of the higher quorum; null if none is known. */
-function priceOf(first: ComparedRun, { cluster, quorum, latencyMs, hasFailedBefore }: ComparedRun): string | null {
+function priceOf(first: ComparedRun, { cluster, quorum, latencyMs, hasFailedBefore }: ComparedRun, about: string): string | null {
   const outlook = outlookAt(cluster, quorum);
   const timeout = `${ms(cluster.quorumTimeoutMs)} ms`;
   switch (outlook.kind) {
@@ -96,17 +98,21 @@ function priceOf(first: ComparedRun, { cluster, quorum, latencyMs, hasFailedBefo
     case 'succeeds':
       if (outlook.timeoutShare >= NOTABLE_SHARE) return `writes can time out, because the delays can exceed ${timeout}`;
       if (hasFailedBefore) return 'no write succeeded even before the failures';
-      return first.latencyMs === null || latencyMs === null ? null : `${ms(latencyMs)} instead of ${ms(first.latencyMs)} ms per write`;
+      return first.latencyMs === null || latencyMs === null
+        ? null
+        : `${about}${ms(latencyMs)} instead of ${ms(first.latencyMs)} ms per write`;
   }
 }
 
-function run({ cluster, quorum, latencyMs, lost, columns }: ComparedRun, failures: string): VNode {
-  const time = latencyMs === null ? '' : `: ${ms(latencyMs)} ms per write`;
+function run({ cluster, quorum, latencyMs, lost, columns }: ComparedRun, failures: string, about = ''): VNode {
+  const isWritable = canWrite(cluster, quorum);
+  const time = latencyMs === null ? [] : [`: ${about}${ms(latencyMs)} ms per write`];
+  const cost = isWritable ? time : [': ', el('span', { class: 'failing' }, 'no write succeeds now')];
   const result = lost === 0 ? 'no acknowledged write lost' : `${count(lost, 'acknowledged write')} lost`;
   return el(
     'article',
-    { class: `run${lost === 0 ? ' kept' : ''}` },
-    el('h2', {}, `waited for ${quorum === 0 ? 'no follower' : count(quorum, 'follower')}${time}`),
+    { class: `run${lost === 0 && isWritable ? ' kept' : ''}` },
+    el('h2', {}, `waited for ${quorum === 0 ? 'no follower' : count(quorum, 'follower')}`, ...cost),
     el('p', {}, el('strong', { class: `result${lost === 0 ? ' kept' : ''}` }, result), `, ${failures}`),
     el(
       'div',

@@ -21,8 +21,10 @@ export interface Cost {
   readonly isPossible: boolean;
   /** The fraction of the writes that would time out although the quorum is possible. */
   readonly timeoutShare: number;
-  /** Mean time until a write is acknowledged; null if there are too few writes. */
+  /** Mean time until a write has the acks of this quorum; null if there are too few writes. */
   readonly measuredMs: Ms | null;
+  /** True if a recent write was acknowledged at this quorum. Otherwise no client has seen `measuredMs`, and it is shown as an estimate. */
+  readonly isUsed: boolean;
   /** The part of it that the delays cause which were really drawn for these writes. */
   readonly drawnMs: Ms | null;
   /** Mean time that the delays alone would take; null if it is not possible, or if a delay is unknown. */
@@ -49,6 +51,8 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   const followers = cluster.nodes.length - 1;
   const ids = reachableFollowers(cluster).map(({ id }) => id);
   const writes = countedWrites(feed);
+  const sinceMs = writes[0]?.atMs ?? Number.POSITIVE_INFINITY;
+  const used = new Set(feed.writes.flatMap(({ atMs, ended, need }) => (atMs >= sinceMs && ended === 'ok' ? need : [])));
   const { most } = quorumLimit(cluster.store, followers);
   const needsMajority = traitsOf(cluster.store).successor !== 'any';
   return Array.from({ length: most + 1 }, (_, quorum) => {
@@ -62,6 +66,7 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
       isPossible,
       timeoutShare: isPossible ? outlook.timeoutShare : 0,
       measuredMs: isMeasured ? mean(taken) : null,
+      isUsed: used.has(quorum),
       drawnMs: isMeasured && drawn.length > 0 ? mean(drawn) : null,
       predictedMs: predictedMs(cluster, quorum),
       copies: quorum + 1,

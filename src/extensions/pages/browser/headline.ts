@@ -1,6 +1,5 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
-import { mean } from '../../../bench/stats/statistics.ts';
 import {
   bringBack,
   type Diagnosis,
@@ -57,6 +56,8 @@ type FactsOfCluster = PageFacts & { readonly cluster: ShownCluster };
 const NEWS_MS: Ms = 12_000;
 /** What is done to a cluster is seen this much later, at most. */
 const OBSERVATION_LAG_MS: Ms = 250;
+/** A timer can end a write slightly before its timeout. */
+const EARLY_TIMER_MS: Ms = 5;
 /** A slow follower is named if waiting for it multiplies the latency by this factor, and adds a noticeable time. */
 const SLOW_FACTOR = 2;
 const NOTICEABLE_MS: Ms = 50;
@@ -252,20 +253,24 @@ function lastImprovementMs({ clusters }: Feed): Ms {
   return line?.atMs ?? 0;
 }
 
-/** Counts the recent writes that began since the cluster may last have improved. */
+/**
+ * Counts the recent writes that began since the cluster may last have improved. A client can ask for a higher quorum or a shorter timeout
+ * than the cluster has. If such a write fails, that says nothing about the cluster, so it is not counted.
+ */
 function failingWrites({ feed, cluster, nowMs }: FactsOfCluster): PageHeadline | null {
   const sinceMs = lastImprovementMs(feed);
-  const recent = feed.writes.filter(({ atMs, endedMs }) => {
-    const agoMs = endedMs === null ? -1 : nowMs - atMs - endedMs;
-    return atMs > sinceMs && agoMs >= 0 && agoMs <= NEWS_MS;
+  const recent = feed.writes.filter(({ atMs, need, ended, endedMs }) => {
+    if (endedMs === null) return false;
+    const askedForMore = need > cluster.quorum || endedMs < cluster.quorumTimeoutMs - EARLY_TIMER_MS;
+    const agoMs = nowMs - atMs - endedMs;
+    return atMs > sinceMs && agoMs >= 0 && agoMs <= NEWS_MS && !(ended === 'quorum_not_met' && askedForMore);
   });
   const failed = recent.filter(({ ended }) => ended === 'quorum_not_met');
   if (failed.length === 0) return null;
-  const afterMs = mean(failed.map(({ endedMs }) => endedMs ?? 0));
   const finding = `${failed.length === recent.length ? 'Every write fails' : 'Some writes fail'}: too few followers respond in time.`;
   const loss = messageLossText(cluster);
   const remedy = loss === null ? 'Lower the delay or the quorum.' : `${loss}. Lower the loss or the quorum.`;
-  return alarm(finding, `A write times out after ${ms(afterMs)} ms. ${remedy}`);
+  return alarm(finding, `A write times out after ${ms(cluster.quorumTimeoutMs)} ms. ${remedy}`);
 }
 
 /** Explains a ✓ above fewer squares than the quorum of the cluster asks for. */
@@ -283,8 +288,8 @@ function lowerQuorum({ feed, cluster }: FactsOfCluster): PageHeadline | null {
 function lossyNetwork({ cluster, costs }: FactsOfCluster): PageHeadline | null {
   const loss = messageLossText(cluster);
   if (loss === null || cluster.quorum === 0) return null;
-  const measuredMs = costs[cluster.quorum]?.measuredMs ?? null;
-  const finding = `A write waits for ${awaitedText(cluster)}${measuredMs === null ? '' : `: ${ms(measuredMs)} ms on average`}.`;
+  const { measuredMs = null, isUsed = false } = costs[cluster.quorum] ?? {};
+  const finding = `A write waits for ${awaitedText(cluster)}${measuredMs === null ? '' : `: ${latencyText(measuredMs, isUsed)}`}.`;
   return calm(finding, `${loss} and sent again, so writes take longer than their delays.`);
 }
 
@@ -295,6 +300,10 @@ function messageLossText(cluster: ShownCluster): string | null {
   const ids = followers.filter(({ loss }) => loss === highest).map(({ id }) => id);
   const receivers = ids.length === followers.length ? '' : ` to ${list(ids)}`;
   return highest === 0 ? null : `${percent(highest, { digits: 3 })} of the messages${receivers} are dropped`;
+}
+
+function latencyText(latencyMs: Ms, isMeasured: boolean): string {
+  return isMeasured ? `${ms(latencyMs)} ms on average` : `about ${ms(latencyMs)} ms expected`;
 }
 
 function awaitedText(cluster: ShownCluster): string {
@@ -498,19 +507,20 @@ function slowFollower(cluster: ShownCluster, costs: readonly Cost[]): PageHeadli
   if (predicted === null || without === null) return null;
   if (predicted < SLOW_FACTOR * without || predicted - without < NOTICEABLE_MS) return null;
   const meanDelay = ({ delay }: ShownNode): Ms => (delay === null ? 0 : meanOf(delay));
+  const isMeasured = ({ measuredMs, isUsed }: Cost): boolean => measuredMs !== null && isUsed;
   const slowest = available.reduce((a, b) => (meanDelay(b) > meanDelay(a) ? b : a));
   return calm(
-    `Every write waits for ${slowest.id}, the slowest: ${cost.measuredMs === null ? `about ${ms(predicted)} ms expected` : `${ms(cost.measuredMs)} ms on average`}.`,
-    `With quorum ${lowerCost.quorum} no write would wait for it: ${lowerCost.measuredMs === null ? 'about ' : ''}${ms(lowerCost.measuredMs ?? without)} ms, with one copy fewer.`,
+    `Every write waits for ${slowest.id}, the slowest: ${latencyText(cost.measuredMs ?? predicted, isMeasured(cost))}.`,
+    `With quorum ${lowerCost.quorum} no write would wait for it: ${isMeasured(lowerCost) ? '' : 'about '}${ms(lowerCost.measuredMs ?? without)} ms, with one copy fewer.`,
   );
 }
 
 function normalOperation({ feed, cluster, costs, source }: FactsOfCluster): PageHeadline {
   const { quorum } = cluster;
-  const { measuredMs = null, drawnMs = null, predictedMs: predicted = null } = costs[quorum] ?? {};
+  const { measuredMs = null, isUsed = false, drawnMs = null, predictedMs: predicted = null } = costs[quorum] ?? {};
   const who = awaitedText(cluster);
   if (measuredMs === null || drawnMs === null) {
-    const finding = `A write waits for ${who}${predicted === null ? '' : `: about ${ms(predicted)} ms expected`}.`;
+    const finding = `A write waits for ${who}${predicted === null ? '' : `: ${latencyText(predicted, false)}`}.`;
     // A write of an earlier leader has no end in its trace, but waits no longer.
     const isWaiting = feed.writes.some((write) => write.ended === null && epochOf(write) === cluster.epoch);
     const isWriting = cluster.writesPerSecond > 0 && feed.writes.length > 0;
@@ -518,8 +528,9 @@ function normalOperation({ feed, cluster, costs, source }: FactsOfCluster): Page
     if (isWriting) return calm(finding, 'Too few writes have been measured for a mean.');
     return calm(finding, 'There are no writes now. Write once, or increase the writes per second.');
   }
-  const finding = `A write waits for ${who}: ${ms(measuredMs)} ms on average.`;
+  const finding = `A write waits for ${who}: ${latencyText(measuredMs, isUsed)}.`;
   if (quorum === 0) return calm(finding, 'Only the leader is guaranteed to have it. If the leader fails, acknowledged writes can be lost.');
+  if (!isUsed) return calm(finding, 'No recent write was acknowledged at this quorum, so the time is computed from the acks.');
   if (source === 'simulated')
     return calm(
       finding,

@@ -42,7 +42,7 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
     ),
     isQuestionOpen(shown.state)
       ? null
-      : el('p', { class: 'units' }, `latency in ms${costs.some(isOnlyPredicted) ? '; ~ expected, not measured' : ''}`),
+      : el('p', { class: 'units' }, `latency in ms${costs.some(isEstimate) ? '; ~ expected, not measured' : ''}`),
     chosen === undefined || isQuestionOpen(shown.state)
       ? null
       : el('p', { class: 'chosen' }, `Quorum ${chosen.quorum}: ${factsOf(chosen)}.`),
@@ -52,7 +52,7 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
           'p',
           { class: 'key' },
           el('i', { class: 'expected' }),
-          `expected from the delays${costs.some(isOnlyPredicted) ? '; ~ not measured' : ''}`,
+          `expected from the delays${costs.some(isEstimate) ? '; ~ not measured' : ''}`,
         ),
     el('p', { class: 'risk' }, shown.source === 'simulated' ? riskOf(shown) : lagText(shown)),
     el('p', { class: 'why' }, whyNoMore(shown)),
@@ -60,9 +60,9 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
 }
 
 /** Returns the latency without its unit; null if it is unknown. */
-function priceOf({ measuredMs, predictedMs, timeoutShare }: Cost): string | null {
+function priceOf({ measuredMs, isUsed, predictedMs, timeoutShare }: Cost): string | null {
   if (timeoutShare >= NOTABLE_SHARE) return timeoutText(timeoutShare);
-  if (measuredMs !== null) return ms(measuredMs);
+  if (measuredMs !== null) return `${isUsed ? '' : '~'}${ms(measuredMs)}`;
   return predictedMs === null ? null : `~${ms(predictedMs)}`;
 }
 
@@ -76,8 +76,8 @@ function timeoutText(share: number): string {
   return `~${percent(Math.min(0.99, Math.round(100 * share) / 100))} fail`;
 }
 
-function isOnlyPredicted({ measuredMs, predictedMs, timeoutShare }: Cost): boolean {
-  return timeoutShare < NOTABLE_SHARE && measuredMs === null && predictedMs !== null;
+function isEstimate({ measuredMs, isUsed, predictedMs, timeoutShare }: Cost): boolean {
+  return timeoutShare < NOTABLE_SHARE && (measuredMs === null ? predictedMs !== null : !isUsed);
 }
 
 /** The button shows only the number, because its name must contain all that it shows. The style sheet extends it over the row. */
@@ -92,6 +92,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
   const latency = predictedMs === null ? withoutPrediction : `about ${ms(predictedMs)} ms`;
   const price = timesOut ? timeoutText(timeoutShare) : latency;
   const expected = predictedMs === null ? withoutPrediction : `${ms(predictedMs)} ms expected from the delays`;
+  const origin = cost.isUsed ? 'measured' : 'computed from the acks';
   const choice = button(
     {
       class: 'choice',
@@ -108,7 +109,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
       class: `quorum${isPossible ? '' : ' impossible'}`,
       // The label begins after both the bar and the mark of the prediction.
       style: { '--part': ((measuredMs ?? 0) / most).toFixed(3), '--end': (Math.max(shownMs ?? 0, predictedMs ?? 0) / most).toFixed(3) },
-      title: `${measuredMs === null ? '' : 'measured; '}${expected}`,
+      title: `${measuredMs === null ? '' : `${origin}; `}${expected}`,
       'data-quorum': `${cost.quorum}`,
     },
     choice,
@@ -130,8 +131,8 @@ function factsOf({ copies, mayBeDown, safeFailoverAfter }: Cost): string {
 }
 
 /** The costs and benefits may be what a lesson asks for. */
-function hidden({ quorum: each, measuredMs }: Cost, present: number, { act }: Pick<Controls, 'act'>): VNode {
-  const price = each === present && measuredMs !== null ? `${ms(measuredMs)} ms` : '?';
+function hidden({ quorum: each, measuredMs, isUsed }: Cost, present: number, { act }: Pick<Controls, 'act'>): VNode {
+  const price = each === present && measuredMs !== null ? `${isUsed ? '' : '~'}${ms(measuredMs)} ms` : '?';
   return el(
     'div',
     { class: 'quorum', style: { '--part': 0 }, 'data-quorum': `${each}` },

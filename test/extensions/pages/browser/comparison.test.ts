@@ -1,4 +1,5 @@
 /** Holds what the comparison, the headline and the list of quorums say against the writes of the continued run. */
+import { type ComponentChild, isValidElement, toChildArray } from 'preact';
 import { expect, test } from 'vitest';
 import { comparison } from '../../../../src/extensions/pages/browser/comparison.ts';
 import { type Run, simulateAgain, withQuorum } from '../../../../src/extensions/pages/browser/replay.ts';
@@ -51,6 +52,18 @@ function continued({ settings, actions }: Run): { readonly acknowledged: number;
   return { acknowledged: outcomes.filter(Boolean).length, lost: session.cluster.lost.length };
 }
 
+function childrenOf(node: ComponentChild): ComponentChild[] {
+  return isValidElement(node) ? toChildArray(node.props.children) : [];
+}
+
+function textOf(node: ComponentChild): string {
+  return isValidElement(node) ? childrenOf(node).map(textOf).join('') : `${node}`;
+}
+
+function headingsIn(node: ComponentChild): string[] {
+  return isValidElement(node) && node.type === 'h2' ? [textOf(node)] : childrenOf(node).flatMap(headingsIn);
+}
+
 test.for(RUNS)('with %s and the failure of %s, the comparison is true at every quorum', ([cluster, failed, prices]) => {
   const kills = ['n1', ...failed].map((id) => `7000 kill ${id}`).join('\n');
   const run = readRun(`${cluster} quorum=1 rate=2 seed=1\n${kills}\n9000 promote n3 --force`);
@@ -67,6 +80,8 @@ test.for(RUNS)('with %s and the failure of %s, the comparison is true at every q
     expect([0, 3]).toContain(acknowledged);
     if (lost === 0)
       expect([text.includes('can write again'), text.includes('no write succeeds')], text).toEqual([acknowledged > 0, acknowledged === 0]);
+    const panel = headingsIn(said.picture)[1];
+    expect(panel).toMatch(acknowledged === 0 ? /followers: no write succeeds now$/ : /followers: [\d.]+ ms per write$/);
     const { headline, costs } = shownWith(feed, null);
     expect(`${headline.finding} ${headline.reason}`.includes('Every write fails'), headline.finding).toBe(acknowledged === 0);
     expect(costs[quorum]?.isPossible).toBe(acknowledged > 0);

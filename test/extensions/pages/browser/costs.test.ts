@@ -14,6 +14,7 @@ test('the same writes tell what each quorum costs, beside what the model predict
   const writes = [makeWrite(1, 2_000, [100, 200, 300, 400, 500]), makeWrite(2, 2_100, [700, 600, 500, 400, 300])];
   const costs = costsAfter(clusterLine(1_000), writesLine(5_000, writes));
   expect(costs.map(({ measuredMs }) => measuredMs)).toEqual([1, 202, 302, 402, 502, 602]);
+  expect(costs.filter(({ isUsed }) => isUsed).map(({ quorum }) => quorum)).toEqual([3]);
   expect(costs.map(({ drawnMs }) => drawnMs)).toEqual([0, 200, 300, 400, 500, 600]);
   const delay = { kind: 'uniform', min: 0, max: 1_000 } as const;
   expect(costs.map(({ predictedMs }) => predictedMs)).toEqual(

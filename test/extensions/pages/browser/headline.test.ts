@@ -20,6 +20,8 @@ interface Second {
   readonly writes?: readonly [count: number, quorum: number, delays: (number | null)[], isLost?: boolean];
   /** How many of these writes timed out. */
   readonly failed?: number;
+  /** How long they waited; by default for the timeout of the cluster. */
+  readonly waited?: number;
   readonly loss?: number;
   /** The nodes that have lost their data. */
   readonly blank?: readonly string[];
@@ -32,6 +34,7 @@ const MEMBERS = [
   'writes',
   'connection',
   'failed',
+  'waited',
   'loss',
   'replacedMs',
   'isUnreplicated',
@@ -52,6 +55,7 @@ function eventsOf(text: string, index: number): PageEvent[] {
     writes,
     connection,
     failed = 0,
+    waited = 5_000,
     loss = 0,
     blank = [],
     ...changes
@@ -74,7 +78,7 @@ function eventsOf(text: string, index: number): PageEvent[] {
   const made = Array.from({ length }, (_, seq) => ({
     ...makeWrite(seq, 1_000 + seq, delays, quorum),
     ...(isLost && { lostMs: atMs - 1_000 - seq, sightings }),
-    ...(seq < failed && { ended: 'quorum_not_met' as const, endedMs: 5_000 }),
+    ...(seq < failed && { ended: 'quorum_not_met' as const, endedMs: waited }),
   }));
   return [{ kind: 'cluster', atMs, cluster: { ...cluster, nodes } }, writesLine(atMs, made)];
 }

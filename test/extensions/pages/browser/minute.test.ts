@@ -14,6 +14,7 @@ test('each thing that happens to the cluster is told in a sentence', () => {
     'A write waits for 3 of 5 followers: about … ms expected. There are no writes now. Write once, or increase the writes per second.',
     'A write waits for 3 of 5 followers: about … ms expected. The first writes are in transit.',
     'A write waits for 3 of 5 followers: … ms on average. The delays alone take … ms of it; kvctl adds … ms.',
+    'A write waits for 5 of 5 followers: about … ms expected. No recent write was acknowledged at this quorum, so the time is computed from the acks.',
     'A write waits for 5 of 5 followers: … ms on average. The delays alone take … ms of it; kvctl adds … ms.',
     'Every write fails: 5 followers must store it, and only 4 can. Restart n6, or lower the quorum to 4.',
     'n6 is down. Writes now need the remaining 4 followers. If one more fails, every write fails.',

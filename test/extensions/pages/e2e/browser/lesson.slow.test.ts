@@ -103,7 +103,9 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   // What another quorum would have kept follows from the acks of the real nodes.
   await page.getByRole('button', { name: 'Same failures, but wait for 2' }).click();
   await page.getByRole('heading', { name: 'Waiting for 2 followers loses nothing in the same failures.' }).waitFor();
-  expect(await page.locator('.run').last().innerText()).toMatch(/^waited for 2 followers: \d+ ms per write\s+no acknowledged write lost/);
+  expect(await page.locator('.run').last().innerText()).toMatch(
+    /^waited for 2 followers: about \d+ ms per write\s+no acknowledged write lost/,
+  );
   await next();
   await guess('no, n1 and n2 roll them back');
   const givenUp = async (node: string) => {
