@@ -98,7 +98,7 @@ export function driveCacheCaveat(stores: readonly MeasuredStore[], system: strin
  * Returns which writes of applications do not wait for this quorum, as a clause; null if all do.
  * @param settings those of the leader that differ from their defaults; null if they are unknown
  */
-export function quorumCaveat(store: MeasuredStore, quorum: number, settings: Settings | null = null): string | null {
+export function quorumCaveat(store: MeasuredStore, quorum: number, settings: Settings | null): string | null {
   const { title, hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
   if (quorum === 0) return null;
   if (hasQuorumPerWrite) return `an application's write to ${title} waits for followers only if the client sends WAIT ${quorum}`;

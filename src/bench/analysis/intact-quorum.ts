@@ -2,10 +2,10 @@
 
 import { isFault } from '../../cluster/model/action.ts';
 import type { Ms } from '../../lib/units.ts';
+import { beginningOf } from './event-times.ts';
 import { separates } from './followers/away-followers.ts';
 import type { Load } from './loads.ts';
 import type { Outage, RunEvent } from './schemas/result-schema.ts';
-import { beginningOf } from './timeline.ts';
 
 /**
  * Returns true if no write failed in the phases of an outage, the leader stayed, and no fault affected the leader or more followers than

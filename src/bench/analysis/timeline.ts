@@ -191,8 +191,6 @@ function shiftedLoadRequests(samples: readonly Sample[], offsetMs: Ms): Sample[]
   return samples.filter(({ phase }) => phase === 'load').map((sample) => shiftTimes(sample, offsetMs));
 }
 
-export { beginningOf };
-
 /** The first boundary is the beginning of the load. */
 function phaseBoundaries(events: readonly RunEvent[], originMs: Ms, endMs: Ms): Boundary[] {
   const during = events.filter((event) => beginningOf(event) >= originMs && beginningOf(event) <= endMs);

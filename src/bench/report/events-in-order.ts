@@ -1,6 +1,7 @@
 /** Dates the events of a run, which are stored as its `marks`, for tables and charts. */
+
+import { beginningOf } from '../analysis/event-times.ts';
 import type { RunEvent } from '../analysis/schemas/result-schema.ts';
-import { beginningOf } from '../analysis/timeline.ts';
 
 /** An event whose `at_ms` is the time at which its action began. */
 export type DatedEvent = RunEvent & {

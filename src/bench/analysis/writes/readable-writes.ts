@@ -9,8 +9,8 @@
  */
 import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { beginningOf } from '../event-times.ts';
 import type { AcknowledgedWrite } from '../followers/staleness.ts';
-import { beginningOf } from '../timeline.ts';
 import type { LedgerEntry } from './entry.ts';
 import { threatTo } from './leader-history.ts';
 import type { WriteLedger } from './ledger.ts';

@@ -14,9 +14,9 @@ import {
   sharedConditions,
   shownConditions,
 } from '../../analysis/conditions.ts';
+import { beginningOf } from '../../analysis/event-times.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase, RunEvent } from '../../analysis/schemas/result-schema.ts';
-import { beginningOf } from '../../analysis/timeline.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
 import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition } from '../tables/table.ts';

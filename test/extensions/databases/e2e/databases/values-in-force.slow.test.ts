@@ -59,7 +59,7 @@ test.for(ENGINES.filter((engine) => settingsOf(engine).length > 0))(
       for (const command of ['status', 'run']) expect.soft(outputs[command], command).toMatch(shown);
     }
     if (engine !== 'mariadb') return;
-    for (const command of ['up', 'quorum', 'promote'])
+    for (const command of ['up', 'quorum', 'status without followers', 'promote'])
       expect.soft(outputs[command]?.replaceAll(/\s+/g, ' '), command).toContain('after it has waited 7 s');
   },
 );
