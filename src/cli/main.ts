@@ -70,7 +70,7 @@ export async function main(args: readonly string[], parts: Parts): Promise<numbe
       try {
         exitCode = (await run(ready, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       } catch (error) {
-        throw error instanceof KvctlError ? await explainError(error, ready) : error;
+        throw error instanceof KvctlError ? await explainError(error, ready, chosen.name()) : error;
       }
     });
   });
@@ -91,14 +91,14 @@ export async function main(args: readonly string[], parts: Parts): Promise<numbe
 }
 
 /** Returns a more helpful error for a port that is taken, and for a cluster that does not run, is broken or is old. Any other error stays. */
-async function explainError(error: KvctlError, context: Context): Promise<KvctlError> {
+async function explainError(error: KvctlError, context: Context, commandName: string): Promise<KvctlError> {
   if (error.code === 'port_taken') {
     const { explainTakenPort } = await import('./taken-port.ts');
     return explainTakenPort(error, context);
   }
   if (error.code === 'no_cluster' || error.detail.is_stopped) {
     const { explainNoCluster } = await import('./no-cluster.ts');
-    return explainNoCluster(error, context);
+    return explainNoCluster(error, context, commandName);
   }
   if (context.usedCluster === null || context.signal.aborted) return error;
   if (error.code === 'other_protocol') {

@@ -99,6 +99,9 @@ function hintWithoutOption(flag: string, command: Command): string | null {
       return 'leave it out: `up` returns when the cluster is ready';
     case 'bench --plot':
       return 'leave it out: `bench` saves the plot as a PNG and prints its path; --out names the directory';
+    case 'put --node':
+    case 'del --node':
+      return 'leave it out: only the leader takes writes';
     case 'get --prefix': {
       const [first = '', second = ''] = command.args;
       const prefix = first === flag ? second : first;

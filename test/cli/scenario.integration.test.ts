@@ -141,7 +141,7 @@ test('a paused and a partitioned follower are no spares, and do not come back; a
   const { sweeps }: RunResult = JSON.parse(readFileSync(join(out, 'summary.json'), 'utf8'));
   expect.soft(sweeps[0]?.results[0]?.may_be_away).toBe(1);
   expect.soft(stdout).not.toContain('came back');
-  expect.soft(stdout).toContain('not as expected: lost==0 is not met');
+  expect.soft(stdout).toContain('not as expected: 1 of 2 expectations is not met');
   expect.soft(stdout).toContain('`lost` needs a leader at the end');
   expect(exitCode).toBe(99);
 });

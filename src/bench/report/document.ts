@@ -42,6 +42,8 @@ export interface Headline {
   readonly reason: string;
   /** True if the result is not the expected one. */
   readonly isBad?: boolean;
+  /** The same without the sentences that only repeat the tables and lists above it; absent if a terminal shows all. */
+  readonly inTerminal?: Headline;
 }
 
 export interface TonedLine {
@@ -72,7 +74,8 @@ export type Terms = Readonly<Record<string, string>>;
 
 export type Block =
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'list'; readonly title?: string; readonly lines: readonly TonedLine[] }
+  /** A terminal shows a list with `isClosing` after all other blocks, so that it stays in view. */
+  | { readonly kind: 'list'; readonly title?: string; readonly lines: readonly TonedLine[]; readonly isClosing?: true }
   | TableBlock
   | ChartBlock
   | { readonly kind: 'terms'; readonly terms: Terms }

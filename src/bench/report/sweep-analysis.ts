@@ -105,7 +105,7 @@ function changeAcross(rows: readonly MeasuredRow[]): LatencyChange {
 function quorumTrend(rows: readonly MeasuredRow[]): Trend {
   if (rows.length === 0) return 'none';
   if (rows.length === 1) return 'single';
-  const { changeMs, noiseMs, expectedChangeMs, expectsRise } = changeAcross(rows);
+  const { changeMs, noiseMs, expectedChangeMs, expectsRise, ends } = changeAcross(rows);
   if (changeMs < -noiseMs) return 'falling';
   if (changeMs > noiseMs) {
     const isFarBelowExpected = expectsRise && expectedChangeMs !== null && changeMs < MIN_FRACTION_OF_EXPECTED * expectedChangeMs;
@@ -113,6 +113,8 @@ function quorumTrend(rows: readonly MeasuredRow[]): Trend {
   }
   // The change is within the noise. A change of 1 ± 5 ms rules out a predicted rise of 100 ms, but not one of 4 ms.
   if (expectedChangeMs === null || noiseMs === Number.POSITIVE_INFINITY) return 'undecided';
+  // The noise does not include what has made a mean unreliable, which can hide a change.
+  if (ends?.some(({ verdict }) => verdict !== 'ok')) return 'undecided';
   const isRiseRuledOut = expectedChangeMs > changeMs + noiseMs;
   return !expectsRise || isRiseRuledOut ? 'flat' : 'undecided';
 }

@@ -4,18 +4,17 @@
  * An expectation is *stated* if the user wrote it, unlike the own check of a step. The *deciding* findings are those of the worst kind that
  * the user has not accepted.
  */
-import { count, list } from '../../lib/text.ts';
 import { hasLateCrash } from '../analysis/late-crash.ts';
 import { coveringMetric } from '../analysis/metrics/row-metrics.ts';
-import type { ExpectationResult, RunResult } from '../analysis/schemas/result-schema.ts';
+import type { RunResult } from '../analysis/schemas/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
+import { slowMachineClause } from '../analysis/verdict/run-verdict.ts';
 import { describeMet, statedExpectations } from '../analysis/verdict/step-checks.ts';
 import { isScenario } from './classify.ts';
 import type { Block, Headline, TonedLine } from './document.ts';
+import { countMissed, missedExpectations } from './expectations.ts';
 import { CAVEAT_MARK } from './tables/table.ts';
-
-const MAX_NAMED_THRESHOLDS = 3;
 
 export const VERDICT_TONES = {
   ok: 'good',
@@ -51,31 +50,11 @@ function lossClause(result: RunResult): string {
   return total?.is_exact && total.lost === 0 && !total.is_undisturbed ? '; no acknowledged write was lost' : '';
 }
 
-/** Says whether the expectations are met, before the reason why the run is inconclusive. */
+/** Says that the expectations are met, before the reason why the run is inconclusive. */
 function expectationsClause(result: RunResult): string {
   // The expectation of `chaos`, that the replicas become equal, is built in, and is not a threshold of the user.
   const stated = result.chaos === null ? statedExpectations(result) : [];
-  const missed = stated.filter(({ is_met: isMet }) => !isMet);
-  if (stated.length === 0) return '';
-  return missed.length === 0 ? `${describeMet(stated.length)}, but ` : `${describeMissed(missed)}: `;
-}
-
-/** Names each threshold once, even if several rows have missed it. */
-function describeMissed(missed: readonly ExpectationResult[]): string {
-  const thresholds = [...new Set(missed.map(({ threshold }) => threshold))];
-  if (thresholds.length > MAX_NAMED_THRESHOLDS) return `${thresholds.length} different expectations are not met`;
-  return `${list(thresholds)} ${thresholds.length === 1 ? 'is' : 'are'} not met`;
-}
-
-/** Names the missed expectations, and counts the steps whose built-in check failed, such as a `get` with an unexpected response. */
-function describeFailures(result: RunResult): string {
-  const stated = statedExpectations(result);
-  const missed = result.expectations.filter((each) => !each.is_met && !each.is_inconclusive);
-  const missedStated = missed.filter((each) => stated.includes(each));
-  const failedSteps = missed.length - missedStated.length;
-  const ofExpectations = missedStated.length > 0 ? [describeMissed(missedStated)] : [];
-  const ofSteps = failedSteps > 0 ? [`${count(failedSteps, 'step')} failed`] : [];
-  return [...ofExpectations, ...ofSteps].join(', and ');
+  return stated.length > 0 && stated.every(({ is_met: isMet }) => isMet) ? `${describeMet(stated.length)}, but ` : '';
 }
 
 export function violationHeadline(reason: string): Headline {
@@ -97,9 +76,14 @@ function hasFailureCodes({ kind, database, lab, sweeps }: RunResult): boolean {
 /** Missed thresholds, unreliable means and the failed writes of a benchmark are only counted, because the report lists them above. */
 function shownReason(result: RunResult): string {
   const deciding = decidingFindings(result.findings ?? []);
+  const missed = missedExpectations(result);
   switch (deciding[0]?.kind) {
-    case 'missed_threshold':
-      return describeFailures(result);
+    case 'missed_threshold': {
+      const certain = missed.filter((each) => !each.is_inconclusive);
+      return countMissed(certain, result);
+    }
+    case 'slow_machine':
+      return countMissed(missed, result) + (missed.map(slowMachineClause)[0] ?? '');
     case 'unreliable_mean': {
       const next = isScenario(result) ? '; to accept that, add `accept_inconclusive: true`' : '';
       return `the latencies that are marked ${CAVEAT_MARK} are not reliable${next}`;

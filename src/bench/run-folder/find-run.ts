@@ -1,10 +1,12 @@
 /** Finds the folder that the user has named: by its path, by its name below `runs/`, or as `latest` (latest.ts). */
 import { readlink, realpath, stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
+import { z } from 'zod';
 import { suggest } from '../../lib/suggested-command.ts';
 import { canLink, LATEST } from './latest.ts';
+import { RUN_FILES } from './layout.ts';
 import { listResults } from './listing.ts';
-import { hasMeasured, RUNS, unreadableRunError } from './reader.ts';
+import { hasMeasured, RUNS, readDocument, unreadableRunError } from './reader.ts';
 
 const LATEST_PATH = join(RUNS, LATEST);
 
@@ -22,6 +24,13 @@ export async function findRun(text: string = LATEST_PATH): Promise<string> {
     text,
     `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: ${suggest('report --list')} lists them`,
   );
+}
+
+/** Returns false also if there is no last run, or if it cannot be read. */
+export async function hasLastRunComparedTemporaryCluster(): Promise<boolean> {
+  const schema = z.object({ target: z.enum(['local', 'compose']), parity: z.array(z.unknown()).min(1) });
+  const summary = findRun(resolve(LATEST_PATH)).then((dir) => readDocument(dir, RUN_FILES.summary, schema));
+  return (await summary.catch(() => null)) !== null;
 }
 
 /** Finds the last run although no link leads to it. Throws `io` unless that run is known, and has results. */

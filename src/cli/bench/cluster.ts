@@ -25,7 +25,7 @@ import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { storesOf } from '../options/engine.ts';
 import { withLimits } from '../options/fail-on.ts';
-import { delayOfVariables, specWithVariables, variablesFor } from '../options/lab-variables.ts';
+import { delayOfVariables, noteUnusedVariables, specWithVariables, variablesFor } from '../options/lab-variables.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { withInitialWarmUp } from '../options/warm-up.ts';
 import { type PlacedNode, withZones } from '../options/zones.ts';
@@ -108,7 +108,10 @@ async function planRun(context: Context, options: BenchOptions): Promise<Pick<Cl
   if (sizes.length > 1) return { plan: planSizeComparison(context, options) };
   const load = loadOf(options);
   const { cluster, seed, delay, openTestbed } = await chooseCluster(context, firstCluster(options), options.dryRun);
-  if (cluster.kind === 'running') requireQuorums(context, cluster.view, options.quorums ?? []);
+  if (cluster.kind === 'running') {
+    requireQuorums(context, cluster.view, options.quorums ?? []);
+    noteUnusedVariables(context.out, { quorum: options.quorums?.[0], delay: options.delay }, cluster.view.name);
+  }
   const plan = orUsage(planExperiment({ cluster, seed, delay, quorums: quorumsFor(cluster, options), load }));
   return { plan, openTestbed };
 }

@@ -57,10 +57,7 @@ export async function run(context: Context, options: PutOptions, key?: string, v
   if ((options.keyField ?? options.valueField) !== undefined) throw usage('--key-field and --value-field need --from FILE');
   if (options.encoding !== undefined) throw usage('--encoding needs --from FILE');
   if (key === undefined) throw usage('expected <key> <value>, got nothing');
-  if (value === undefined) {
-    const fromStdin = suggest(`put ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)} -`);
-    throw usage(`expected <key> <value>, got ${JSON.stringify(key)}; ${fromStdin} reads the value from stdin`);
-  }
+  if (value === undefined) throw usage(`expected <key> <value>, got ${JSON.stringify(key)}; ${missingValueAdvice(key)}`);
   mustBeText('<key>', key);
   mustBeText('<value>', value);
   const isString = options.string ?? false;
@@ -72,6 +69,13 @@ export async function run(context: Context, options: PutOptions, key?: string, v
     client.put(node.url, key, valueText, { quorum, ifVersion, timeoutMs: timeout }),
   );
   context.out.result({ table: () => `${visible(key)}: written ${describeWrite(answer)}`, json: answer });
+}
+
+function missingValueAdvice(word: string): string {
+  const [, key = word, value] = /^([^=]+)=(.+)$/s.exec(word) ?? [];
+  const start = `put ${key.startsWith('-') || value?.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)}`;
+  if (value === undefined) return `${suggest(`${start} -`)} reads the value from stdin`;
+  return `separate them with a space: ${suggest(`${start} ${host.quoteForShell(value)}`)}`;
 }
 
 async function writeAll(context: Context, options: PutOptions, file: string, key: string | undefined): Promise<void> {

@@ -31,13 +31,13 @@ import type { ProgressText } from '../../io/progress.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandsOf } from '../../lib/next-step-text.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import { count, list } from '../../lib/text.ts';
+import { count } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { quorumCaveat, quorumLimit, traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 import { delayWarnings } from '../long-delays.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
-import { specWithVariables, variablesFor } from '../options/lab-variables.ts';
+import { noteUnusedVariables, specWithVariables } from '../options/lab-variables.ts';
 import { examples } from '../options/parsers.ts';
 import { noteContainersBesideDefault } from '../other-clusters.ts';
 import { describeTemporary } from '../views/temporary.ts';
@@ -126,8 +126,7 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
 function specOf({ clusterName: name, out }: Context, options: UpOptions): ClusterSpec {
   const typed = { ...specInputOf(options), name };
   if (readState(clusterPaths(name)) === null) return specWithVariables(out, typed, ['quorum', 'delay'], parseSpec);
-  const unused = variablesFor(typed, ['quorum', 'delay']);
-  if (unused.length > 0) out.note(`not using ${list(unused)}, because cluster "${name}" exists and keeps its settings`);
+  noteUnusedVariables(out, typed, name);
   return resolveSpec(typed);
 }
 

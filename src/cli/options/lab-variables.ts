@@ -29,6 +29,12 @@ export function variablesFor(typed: Pick<ClusterSpecInput, LabOption>, options: 
   return options.flatMap((option) => (typed[option] === undefined ? variablesOf(option) : []));
 }
 
+/** Says which variables have no effect, because the cluster of this name exists. */
+export function noteUnusedVariables(out: Output, typed: Pick<ClusterSpecInput, LabOption>, name: string): void {
+  const unused = variablesFor(typed, ['quorum', 'delay']);
+  if (unused.length > 0) out.note(`not using ${list(unused)}, because cluster "${name}" exists and keeps its settings`);
+}
+
 /**
  * Returns the spec of a new cluster, and says which of its values come from variables. Throws `usage`, which names the variable.
  * @param options those that the command takes from variables

@@ -19,7 +19,10 @@ const STYLES = { good: 'green', bad: 'red', doubtful: 'yellow' } as const;
 
 /** `files` are the last lines, which say where the results are. */
 export function documentText(out: Output, document: ReportDocument, files: readonly string[]): string {
-  const { headline, headlineAt, sections, advice, verdict } = document;
+  const { headlineAt, sections, advice, verdict } = document;
+  const headline = document.headline.inTerminal ?? document.headline;
+  const main = mainBlocks(document, out.isWide).flatMap((block) => asShown(out, block));
+  const closingLists: Block[] = main.filter((block) => block.kind === 'list' && block.isClosing);
   const textsOf = (blocks: readonly Block[]): string[] => blocks.flatMap((block) => blockText(out, block) ?? []);
   const details = sections
     .filter(({ level }) => out.isWide && level === 'detail')
@@ -34,8 +37,9 @@ export function documentText(out: Output, document: ReportDocument, files: reado
   const opening = headlineAt === 'top' ? [headlineLines(out, headline).join('\n')] : [];
   const parts = [
     ...opening,
-    ...textsOf(mainBlocks(document, out.isWide).flatMap((block) => asShown(out, block))),
+    ...textsOf(main.filter((block) => !closingLists.includes(block))),
     ...details,
+    ...textsOf(closingLists),
     closing.join('\n'),
   ];
   return parts.join('\n\n');

@@ -29,7 +29,7 @@ test.each([
   [['parity parity==match', 'kill', 'restart', 'parity parity==match'], 'ok: the replicas came into sync'],
   [['put answer==ok', 'get value==1'], 'ok: the expectation is met'],
   [['put answer==ok missed', 'get value==1'], 'not as expected: 1 step failed'],
-  [['put answer==ok missed', 'get value==1 missed', 'get value==2'], 'not as expected: value==1 is not met, and 1 step failed'],
+  [['put answer==ok missed', 'get value==1 missed', 'get value==2'], 'not as expected: 2 steps failed'],
 ])('the checks %j end with "%s"', (checks, line) => {
   expect(verdictLine(runWith(checks)).text).toBe(line);
 });

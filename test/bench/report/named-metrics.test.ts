@@ -90,8 +90,9 @@ test.each(ROW_METRICS.map((metric) => ({ ...metric, name: metric.hasArgument ? '
   ({ name, heading, title, unit, hasArgument }) => {
     const document = reportOf([name], { sweeps: [sweep({ readShare: 0.5 }), sweep({ name: 'other' })] }, withAllValues);
     const [table] = tablesOf(document);
-    expect(table!.columns.at(-1)!.heading).toBe(hasArgument ? 'p99' : heading);
-    expect(table!.title).toContain(title);
+    // The name `parity` gives the parity table instead of a column.
+    if (name === 'parity') expect(tablesOf(document)[1]!.title).toMatch(/^Parity: /);
+    else expect([table!.columns.at(-1)!.heading, table!.title]).toEqual([hasArgument ? 'p99' : heading, expect.stringContaining(title)]);
     const file = { mean: 'latency', 'p(99)': 'p99' }[name] ?? (unit === 'word' ? 'latency' : name);
     expect(chartsOf(document)[0]!.name).toBe(`${file}-vs-quorum`);
     expect(document.headline.text).toContain(name === 'mean' ? 'mean latency' : title);

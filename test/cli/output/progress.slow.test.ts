@@ -44,6 +44,18 @@ describe('steps', () => {
     expect(onTerminal(program('warning'))).toMatch(/› warning: others write/);
   });
 
+  test('keep no line of an `undo`, or of an entry of `after` unless it failed', (ctx) => {
+    needs(ctx, 'a terminal of `script -c`');
+    // The terminal has room for the whole plan, so the last drawing has all lines that stay.
+    const text = onTerminal(`stty rows 60; ${program('after-and-undo')}`);
+    expect(text.slice(text.lastIndexOf('starting 5 nodes')).match(/quorum \d|kill|undo|✖ promote|promote/g)).toEqual([
+      'quorum 0',
+      'quorum 1',
+      'quorum 2',
+      '✖ promote',
+    ]);
+  });
+
   test('show the running step of a plan that is higher than the terminal', (ctx) => {
     needs(ctx, 'a terminal of `script -c`');
     const text = onTerminal(program('forty-steps'));

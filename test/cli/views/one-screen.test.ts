@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import type { ExpectationResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { headlineOf } from '../../../src/bench/report/report.ts';
 import { lookOf, makeRun, quorumSweep } from '../../bench/report/run-fixture.ts';
 import { printed } from './printed-run.ts';
 
@@ -76,5 +77,5 @@ test.each<[string, ExpectationResult['got'], string]>([
   const expectations = [{ step: 'sweep-1 quorum=1', threshold, got, is_met: false }];
   const screen = printed({ ...result, verdict: 'threshold', expectations }, 'table', 200);
   expect(screen).toContain(`(sweep-1 quorum=1: got ${text})`);
-  expect(screen).toContain(`which got ${text}.`);
+  expect(headlineOf({ ...result, verdict: 'threshold', expectations }).text).toContain(`which got ${text}.`);
 });

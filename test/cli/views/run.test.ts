@@ -75,16 +75,6 @@ test('a name that would drive the terminal is shown instead of obeyed', () => {
     ).toEqual([]);
 });
 
-test('a scenario lists a missed threshold once with its value, and a met one only with --wide', () => {
-  const met = Array.from({ length: 9 }, (_, i) => ({ step: `quorum=${i}`, threshold: 'failed==0', got: 0, is_met: true }));
-  const expectations = [...met, { step: 'quorum=3', threshold: 'p(95)<900', got: 1010.2, is_met: false }];
-  const text = printed(concluded(makeRun({ sweeps, expectations }).result), 'table', 80);
-  expect(printed(makeRun({ sweeps, expectations }).result, 'table', 80, { isWide: true })).toMatch(/^quorum=8 +failed==0 +0 +met$/m);
-  expect(text).toContain('Expectations\n✗ p(95)<900 (quorum=3: got 1010.2)\n');
-  expect(text).toContain('\nExpectation not met: p(95)<900 at quorum=3, which got 1010.2.\n');
-  expect(text).toContain('not as expected: p(95)<900 is not met\n');
-});
-
 test('a benchmark fits 80 columns with all columns of both tables, and gives the reason why it is inconclusive once', () => {
   const { result } = makeBenchRun({ delay: '0-10', overheadMs: 4 });
   const text = printed(concluded(result), 'table', 80);

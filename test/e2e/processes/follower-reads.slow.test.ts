@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { LagSample } from '../../../src/bench/analysis/followers/lag.ts';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { expectationBlocks } from '../../../src/bench/report/kinds/kind.ts';
+import { expectationBlocks } from '../../../src/bench/report/expectations.ts';
 import { latencyOf, type Sample } from '../../../src/store/client/sample.ts';
 import { atNode, expectLag, READING, runSteps, wasOnSchedule } from '../follower-reads.ts';
 import { IS_TIMED } from '../scenario-result.ts';

@@ -62,7 +62,7 @@ test('`lost_total` fails a run that has lost a write in a later step', async () 
     [8, false],
     [8, true],
   ]);
-  expect(screen).toContain('Expectation not met: lost_total==0, which got 8.');
+  expect(screen).toContain('✗ lost_total==0 (got 8)');
 }, 120_000);
 
 test('a lower bound of `lost_total` does not meet `==0`', async () => {
@@ -81,7 +81,7 @@ expect: { all: [lost_total==0] }`;
     is_met: false,
     is_undecided: true,
   });
-  expect(screen).toContain('which got ≥0; the true value may meet it, but kvctl measured only a bound.');
+  expect(screen).toContain('got ≥0; the true value may meet it, but kvctl measured only a bound)');
   expect(screen).toContain('`lost_total` needs a leader at the end. It may be only a lower bound');
   // Every load writes `key0` sooner or later.
   expect(screen).not.toContain('use more `keys`');

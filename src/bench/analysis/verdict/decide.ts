@@ -6,6 +6,7 @@
  *
  * The `threshold` rule is that example: a met threshold covers the findings of its own kind, as `failed<5` covers failed writes.
  */
+import { canHaveHelped, limitDirection } from '../metrics/direction.ts';
 import type { Metric } from '../metrics/metric.ts';
 import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';
 import type { RunResult } from '../schemas/result-schema.ts';
@@ -14,6 +15,7 @@ import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, type Fi
 export type RunVerdict = RunResult['verdict'];
 
 export interface JudgedThreshold extends FindingPlace {
+  readonly text: string;
   /** The metrics that it names. */
   readonly metrics: readonly Metric[];
   readonly isMet: boolean;
@@ -86,7 +88,7 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
   // The thresholds decide instead of the unreliable mean, unless one of them proves nothing. A missed one gives a worse finding anyway.
   limit: (finding, { thresholds, isScenario }) =>
-    thresholds.length > 0 && finding.changed !== 'settings' && !thresholds.some((each) => isVoidedBy(finding, each, isScenario)),
+    thresholds.length > 0 && finding.changed !== 'settings' && !thresholds.some((each) => isVoidedByMean(finding, each, isScenario)),
 };
 
 /**
@@ -94,12 +96,23 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
  * latency of the writes. For `bench`, every threshold is void if the row had another quorum or network. Other nodes only change how fast
  * requests are, so `bench --expect failed==0` still passes if a follower is killed.
  */
-function isVoidedBy(finding: Finding, threshold: JudgedThreshold, isScenario: boolean): boolean {
+function isVoidedByMean(finding: Finding, threshold: JudgedThreshold, isScenario: boolean): boolean {
   if (!overlaps(threshold, finding)) return false;
   if (threshold.isHelped) return true;
   if (isScenario || finding.changed === undefined) return false;
   // A slow machine lowers only the throughput.
   return finding.changed === 'settings' || threshold.metrics.some(({ isLatency, whenSlow }) => isLatency || whenSlow === 'lower');
+}
+
+/** Returns true if a finding that gives the verdict `inconclusive` is the reason why a met threshold proves nothing. */
+export function isVoidedBy(finding: Finding, threshold: JudgedThreshold, isScenario: boolean): boolean {
+  if (finding.kind === 'unreliable_mean') return isVoidedByMean(finding, threshold, isScenario);
+  if (!overlaps(threshold, finding)) return false;
+  const { metrics, text } = threshold;
+  // A fault that comes too late loses too few writes.
+  if (finding.kind === 'missed_fault')
+    return metrics.some((metric) => metric.covers === 'lost_writes' && canHaveHelped('lower', limitDirection(text, metric)));
+  return isScenario && metrics.some(({ isLatency, omitsFailed }) => isLatency && finding.kind === `failed_${omitsFailed}`);
 }
 
 /** Returns the metrics of the thresholds that apply to this place. */

@@ -10,7 +10,17 @@ import { termNamed, termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
 import { keepsSync } from '../step-kinds.ts';
 import { chaosFindings, describeChaosLosses } from './chaos-findings.ts';
-import { decide, decidingFindings, isWriteLatency, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
+import {
+  decide,
+  decidingFindings,
+  isVoidedBy,
+  isWriteLatency,
+  type JudgedThreshold,
+  omittedFailures,
+  type Policy,
+  unacceptedFindings,
+  worstFirst,
+} from './decide.ts';
 import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
 import { lateCrashFindings } from './late-crash-findings.ts';
 import { hasHelpfulCaveat, loadFindings } from './load-findings.ts';
@@ -98,17 +108,27 @@ function failuresAskedFor({ metrics: [first = ''] = [], loads, stale_reads: step
 }
 
 /** Finds the place and the metrics of an expectation. Its subject is the run, a point of stale reads, a parity step, a load or a row. */
-export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: UnconcludedRun): JudgedThreshold {
-  if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, LOSS_TOTAL_METRICS), isMet };
+export function resolveThreshold(
+  { step: subject, threshold: text, is_met: isMet }: ExpectationResult,
+  run: UnconcludedRun,
+): JudgedThreshold {
+  const judged = { ...wholeStep(subject), text, isMet };
+  if (subject === WHOLE_RUN) return { ...judged, metrics: termsIn(text, LOSS_TOTAL_METRICS) };
   const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
-  if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
+  if (reads !== undefined) return { ...judged, step: reads.name, metrics: termsIn(text, STALE_METRICS) };
   // `looked` is the stored name for a comparison of the replicas that is a step of its own, and not the end of a load.
   const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');
-  if (isParityStep) return { step: subject, row: subject, metrics: termsIn(threshold, PARITY_METRICS), isMet };
+  if (isParityStep) return { ...judged, metrics: termsIn(text, PARITY_METRICS) };
   const row = run.loads.flatMap(({ rows }) => rows).find((each) => each.row === subject);
-  const metrics = termsIn(threshold, ROW_METRICS);
-  const isHelped = row !== undefined && metrics.some(isWriteLatency) && hasHelpfulCaveat(row, threshold);
-  return { step: row?.load.name ?? subject, row: subject, metrics, isMet, isHelped };
+  const metrics = termsIn(text, ROW_METRICS);
+  const isHelped = row !== undefined && metrics.some(isWriteLatency) && hasHelpfulCaveat(row, text);
+  return { ...judged, step: row?.load.name ?? subject, metrics, isHelped };
+}
+
+/** Returns true for a met threshold that makes the run inconclusive. */
+export function provesNothing(expectation: ExpectationResult, run: Run): boolean {
+  const threshold = resolveThreshold(expectation, run);
+  return unacceptedFindings(run.findings ?? []).some((finding) => isVoidedBy(finding, threshold, run.kind === 'run'));
 }
 
 function endingFindings({ isInterrupted, error }: Ending): Finding[] {
@@ -162,10 +182,14 @@ function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun):
     return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
   }
   const text = describeMiss(expectation, run);
-  if (expectation.was_suspended) return [findingAt(place, 'slow_machine', `${text}, because kvctl was suspended while requests waited`)];
-  if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', `${text}; this machine may be too slow or too busy`)];
+  if (expectation.is_inconclusive) return [findingAt(place, 'slow_machine', text + slowMachineClause(expectation))];
   // Chaos always requires that the replicas become equal. That is not a threshold of the user.
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
+}
+
+/** Says why the machine may be the cause of a missed threshold. */
+export function slowMachineClause({ was_suspended: wasSuspended }: ExpectationResult): string {
+  return wasSuspended ? ', because kvctl was suspended while requests waited' : '; this machine may be too slow or too busy';
 }
 
 /** For a threshold on one metric, such as `lag_max<500`, returns the node that had the worst value. */

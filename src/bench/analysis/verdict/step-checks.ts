@@ -21,6 +21,12 @@ export function checkingStepOf(
   return isOfParity || step.kind === 'wait' || threshold === 'answer==ok' ? step.kind : null;
 }
 
+/** Returns true for the own check of a step, and for the response that a step expects, such as the `value` of a `get`. */
+export function isResponse(expectation: ExpectationResult, run: StepsAndExpectations): boolean {
+  const kind = run.steps.find(({ step }) => step === expectation.step)?.kind ?? '';
+  return ['put', 'get', 'del', 'promote'].includes(kind) || checkingStepOf(expectation, run) !== null;
+}
+
 export function statedExpectations(run: StepsAndExpectations): ExpectationResult[] {
   return run.expectations.filter((each) => checkingStepOf(each, run) === null);
 }

@@ -44,11 +44,10 @@ function openingParts({ headline: { text, reason } }: ReportDocument): string[] 
   return [`# ${markdownText(text)}`, ...(reason === '' ? [] : [markdownText(reason)])];
 }
 
-/** Returns the advice and the verdict. The verdict is left out if the headline says the same (`headlineAt` is `verdict`). */
+/** Returns the verdict and the advice. The verdict is left out if the headline says the same (`headlineAt` is `verdict`). */
 function closingParts({ advice, verdict, headlineAt }: ReportDocument): string[] {
-  const showsVerdict = verdict !== null && headlineAt !== 'verdict';
-  const texts = showsVerdict ? [...advice, verdict.text] : advice;
-  return texts.map(markdownText);
+  const ofVerdict = verdict !== null && headlineAt !== 'verdict' ? [markdownText(verdict.text)] : [];
+  return [...ofVerdict, ...(advice.length === 0 ? [] : ['## Recommended quorum', ...advice.map(markdownText)])];
 }
 
 function blockParts(block: Block, hashes: string, isWide: boolean): string[] {

@@ -24,6 +24,7 @@ import {
   textBlocks,
   titledBlocks,
 } from '../document.ts';
+import { expectationBlocks } from '../expectations.ts';
 import { risesByDelays } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
 import { isRecommendationProminent, recommendationLines } from '../explain/recommendation.ts';
@@ -49,9 +50,9 @@ import { distortionNotes } from '../tables/read-notes.ts';
 import { eventBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
 import { loadVerdict } from '../verdict.ts';
-import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
+import { clusterCircumstances, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { measuredSweeps, outOfOrderSection, readsBlocks, sweepSection } from './loads.ts';
-import { parityLayout } from './parity.ts';
+import { firstTableMetrics, parityLayout } from './parity.ts';
 import { settingBlocks } from './settings.ts';
 
 export function clusterReport(run: Run): ReportKind {
@@ -117,7 +118,7 @@ function scenarioBody(input: RunInput): ReportBody {
     input,
     loadTable(result, ['reads', 'increase'], legend),
     explained,
-    namedTable(result, legend),
+    namedTable(result, firstTableMetrics(result), legend),
   );
   // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
   // replaces the headline with that finding, so the summary names them instead.
@@ -132,11 +133,7 @@ function scenarioBody(input: RunInput): ReportBody {
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts,
-    summary: [
-      ...summary.toSpliced(afterFirstChart, 0, ...(hasFaults ? wholeRun : [])),
-      ...expectationBlocks(result, { listsMet: false }),
-      ...lossesAndOutages,
-    ],
+    summary: [...summary.toSpliced(afterFirstChart, 0, ...(hasFaults ? wholeRun : [])), ...expectationBlocks(result), ...lossesAndOutages],
     isCondensed: true,
     advice: sweep === undefined || verdict !== 'ok' ? [] : recommendationLines(sweep),
     verdict: scenarioVerdict(result),
@@ -151,7 +148,7 @@ function scenarioBody(input: RunInput): ReportBody {
       ...sections,
       ...staleSections(result),
       stepsSection(result),
-      { ...expectationSection(result), level: 'detail' },
+      expectationSection(result),
     ],
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };

@@ -5,6 +5,8 @@
  */
 
 import type { Load, Run } from '../../analysis/loads.ts';
+import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { isScenario } from '../classify.ts';
 import { type Block, titledBlocks } from '../document.ts';
 import { isFault, labelledLoads } from '../loads/labels.ts';
@@ -21,6 +23,7 @@ import {
   parityStepsTable,
   parityTable,
 } from '../tables/parity-table.ts';
+import type { TitledTable } from '../tables/table.ts';
 import { parityBlocks } from './loads.ts';
 
 interface ParityLayout {
@@ -29,9 +32,21 @@ interface ParityLayout {
   readonly all: readonly Block[];
 }
 
+/** Returns the metrics of the field `metrics` that get a column. The name `parity` gives the parity table instead, if the run has one. */
+export function firstTableMetrics(run: Run): RowMetric[] {
+  return namedRowMetrics(run).filter((metric) => metric !== rowMetric('parity') || tableOfLoads(run) === null);
+}
+
+function isBrief(run: Run): boolean {
+  return isScenario(run) && (run.sweeps.length > 1 || run.loads.some(({ has_actions: hasActions }) => hasActions));
+}
+
+function tableOfLoads(run: Run): TitledTable | null {
+  return isBrief(run) ? briefParityTable(run) : parityTable(run);
+}
+
 export function parityLayout(run: Run): ParityLayout {
-  const isBrief = isScenario(run) && (run.sweeps.length > 1 || run.loads.some(({ has_actions: hasActions }) => hasActions));
-  const ofLoads = isBrief ? briefParityTable(run) : parityTable(run);
+  const ofLoads = tableOfLoads(run);
   const blocks = (run.metrics?.includes('parity') ?? true) ? parityBlocks(run, ofLoads) : [];
   const line = isScenario(run) && run.metrics === undefined ? parityInOneLine(run) : null;
   const wide = fullParityTable(run, paritySteps(run)) ?? parityStepsTable(run);
@@ -41,7 +56,7 @@ export function parityLayout(run: Run): ParityLayout {
   const first = [...shown, ...titledBlocks(mismatchTable(run))];
   if (!blocks.some(({ kind }) => kind === 'table')) return { first, all: titledBlocks(wide) };
   // A page keeps the first table, so its section has only what that table leaves out.
-  const omitted = [isBrief || hasCutOffFollower(run) ? fullParityTable(run, []) : null, ofLoads && parityStepsTable(run)];
+  const omitted = [isBrief(run) || hasCutOffFollower(run) ? fullParityTable(run, []) : null, ofLoads && parityStepsTable(run)];
   return { first, all: titledBlocks(...omitted).map((block) => ({ ...block, wide: null })) };
 }
 

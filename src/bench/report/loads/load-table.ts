@@ -19,7 +19,7 @@ import {
 import { isDisturbed, type Run } from '../../analysis/loads.ts';
 import { canChange, isWriteLatency } from '../../analysis/metrics/marks.ts';
 import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
-import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { BenchResult, Phase, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
@@ -103,9 +103,8 @@ export function loadTable(run: Run, groups: readonly ColumnGroup[] = [], legend:
   };
 }
 
-/** Returns the table with the columns of the field `metrics`; null if it names no metric of a load. Expected failures get no note. */
-export function namedTable(run: Run, legend: readonly string[]): TitledTable | null {
-  const named = namedRowMetrics(run);
+/** Returns the table with the columns that the field `metrics` names; null without any. Expected failures get no note. */
+export function namedTable(run: Run, named: readonly RowMetric[], legend: readonly string[]): TitledTable | null {
   const subject = named[0]?.title;
   if (run.loads.length === 0 || subject === undefined) return null;
   const { findings = [] } = run;

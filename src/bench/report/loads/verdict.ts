@@ -13,21 +13,23 @@ import { WHOLE_RUN } from '../../analysis/verdict/finding.ts';
 import { explainGot } from '../../analysis/verdict/run-verdict.ts';
 import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
 import type { TonedLine } from '../document.ts';
+import { missedExpectations } from '../expectations.ts';
 import { explainSteps } from '../explain/run.ts';
 import { gotText } from '../got.ts';
-import { missedExpectations } from '../kinds/kind.ts';
+import type { Sentence } from '../headline/sentence.ts';
 import { verdictLine } from '../verdict.ts';
 import { omitsTimeouts, timeoutsIn } from './load-measurements.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
-export function failureSentences(result: Run): readonly string[] {
+export function failureSentences(result: Run): readonly Sentence[] {
   // The verdict `failed` means that an error or a broken cluster has spoiled the run. The expectations of later steps may then be missed
   // only because they have no values, so the failed steps are reported instead. With any other verdict, a missed expectation is the cause.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
   // The own check of a step, such as the expected response of a `get`, is reported as a failed step.
   if (missed === undefined || checkingStepOf(missed, result) !== null) return explainSteps(result);
   const place = missed.step === WHOLE_RUN ? '' : ` at ${missed.step}`;
-  return [`Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result, gotText(missed, result))}.`];
+  const text = `Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result, gotText(missed, result))}.`;
+  return [{ text, repeats: 'expectations' }];
 }
 
 /** Does not repeat the error that ended a step, because the headline has it. */

@@ -18,7 +18,7 @@ function found(kind: FindingKind, row = 'a', more: Partial<Finding> = {}): Findi
 }
 
 function met(text: string, row = 'a'): JudgedThreshold {
-  return { ...placeOf(row), metrics: termsIn(text, ROW_METRICS), isMet: true };
+  return { ...placeOf(row), text, metrics: termsIn(text, ROW_METRICS), isMet: true };
 }
 
 function helped(text: string, row = 'a'): JudgedThreshold {

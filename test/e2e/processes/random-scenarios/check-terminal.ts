@@ -65,7 +65,9 @@ function hiddenHarms({ loads }: RawRun, { rows }: PrintedTable): string[] {
 }
 
 function hiddenFindings(stdout: string, { expectations, findings, parity }: Stored): string[] {
-  const missed = expectations.filter((each) => !each.is_met).map(({ threshold, step }) => `${threshold} (${step}: `);
+  const missed = expectations
+    .filter((each) => !each.is_met)
+    .map(({ threshold, step }) => `${threshold} (${step === 'all' ? 'got' : `${step}:`} `);
   const unchecked = findings.filter(({ kind }) => kind === 'unchecked').map(({ text }) => text);
   const required = [...missed, ...unchecked];
   const finalStates = parity.filter(({ moment }) => moment === 'settled').flatMap(({ rows }) => rows.map(({ status }) => status));

@@ -65,8 +65,11 @@ function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly W
   const failingReads = rows.filter(({ row }) => failuresIn(readsOf(row)) > readsOf(row).length / 100);
   const hasFailingReads = failingReads.some(({ row }) => !isPlanned(row) && !expectsFailures(row));
 
+  // All thresholds on a latency are upper limits, so only a cause that can lower a latency makes them inconclusive.
   const needingMean = rows.filter(({ row }) => thresholdsOf(row).some(({ about }) => about === 'latency'));
-  const isUnreliable = needingMean.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));
+  const isUnreliable = needingMean.some(({ caveats }) =>
+    caveats.some(({ code }) => /_(changed|left|returned|unconfirmed)$/.test(code) || code === 'late_fault'),
+  );
   return { isMissed, isFailing, hasFailingReads, isUnreliable };
 }
 

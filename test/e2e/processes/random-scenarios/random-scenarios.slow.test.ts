@@ -52,5 +52,8 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     ...checkVerdict(run, JSON.parse(read('summary.json')), exitCode, [stdout, markdown, read('report.html')]),
   ];
   expect(problems, [...problems, account].join('\n')).toEqual([]);
-  expect(stdout.replaceAll('\n', ' ')).toContain(conclusion);
+  // The terminal leaves out a missed expectation, and a sentence with only one latency.
+  const repeat = /^Expectation not met|^(?:Mean|Median|p\d+) latency of a \w+: [^,;]+$|a write takes [^,]+ on average/;
+  for (const sentence of conclusion.split(/(?<=\.) (?=[A-Z\d])/).filter((each) => !repeat.test(each)))
+    expect(stdout.replaceAll('\n', ' ')).toContain(sentence);
 });

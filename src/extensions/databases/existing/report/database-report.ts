@@ -11,12 +11,13 @@ import { hasOnlyReads, isUntimed } from '../../../../bench/analysis/rows/row-val
 import type { BenchResult } from '../../../../bench/analysis/schemas/result-schema.ts';
 import { captionParts } from '../../../../bench/report/captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../../../../bench/report/document.ts';
+import { expectationBlocks } from '../../../../bench/report/expectations.ts';
 import { explainConclusion } from '../../../../bench/report/explain/latency.ts';
 import { explainDetails } from '../../../../bench/report/explain/run.ts';
 import { quorums } from '../../../../bench/report/format.ts';
 import { explainOnlyReads, explainRequests } from '../../../../bench/report/headline/requests.ts';
 import type { RunInput } from '../../../../bench/report/input.ts';
-import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from '../../../../bench/report/kinds/kind.ts';
+import { expectationSection, type ReportBody, type ReportKind } from '../../../../bench/report/kinds/kind.ts';
 import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from '../../../../bench/report/kinds/loads.ts';
 import { candidateBlocks } from '../../../../bench/report/kinds/settings.ts';
 import { loadTable } from '../../../../bench/report/loads/load-table.ts';
