@@ -10,9 +10,11 @@ import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, withHeadline } from '../../../src/bench/report/report.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
+import { fewColumnsOfCsv, fewFieldsOfJson } from '../../bench/report/few-columns.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, singleLoad, stepOf } from '../../bench/report/run-fixture.ts';
 import { firstMissing } from '../../docs/transcript.ts';
 import { command, flag } from '../../support/datadriven/command.ts';
+import { wholeOnce } from '../../support/datadriven/differences.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { printed } from './printed-run.ts';
 
@@ -44,19 +46,29 @@ function changed<T>(value: T, changes: unknown): T {
   return Object.assign(structuredClone(value), Object.fromEntries(entries));
 }
 
-goldenTests(import.meta, () => ({
-  commands: {
-    show: command({
-      args: { name: z.enum(Object.keys(RESULTS)) },
-      options: { format: z.enum(['table', 'json', 'ndjson', 'csv', 'md']).default('table'), color: flag, wide: flag, 'no-report': flag },
-      body: 'optional',
-      run: async ({ name, format, color, wide, 'no-report': lacksReport, body }) => {
-        const result = changed((await RESULTS[name]?.()) as RunResult, parse(body) ?? {});
-        return printed(result, format, undefined, { hasColor: color, isWide: wide, hasReport: !lacksReport });
-      },
-    }),
-  },
-}));
+/** The results that differ from another one only in a few lines, and that other one. */
+const LAYOUTS: Readonly<Record<string, string>> = { reads: 'bench', redis: 'bench' };
+
+const SHORTENED: Readonly<Record<string, (output: string) => string>> = {
+  json: fewFieldsOfJson,
+  ndjson: (output) => output.trimEnd().split('\n').map(fewFieldsOfJson).join('\n'),
+  csv: fewColumnsOfCsv,
+};
+
+goldenTests(import.meta, () => {
+  const showOnce = wholeOnce();
+  const show = command({
+    args: { name: z.enum(Object.keys(RESULTS)) },
+    options: { format: z.enum(['table', 'json', 'ndjson', 'csv', 'md']).default('table'), color: flag, wide: flag, 'no-report': flag },
+    body: 'optional',
+    run: async ({ name, format, color, wide, 'no-report': lacksReport, body }) => {
+      const result = changed((await RESULTS[name]?.()) as RunResult, parse(body) ?? {});
+      const output = printed(result, format, undefined, { hasColor: color, isWide: wide, hasReport: !lacksReport });
+      return showOnce(`${LAYOUTS[name] ?? name} ${format}`, SHORTENED[format]?.(output) ?? output);
+    },
+  });
+  return { commands: { show } };
+});
 
 test('a name that would drive the terminal is shown instead of obeyed', () => {
   const evil = '\u001b[2J\u009b31mred\u202e';

@@ -43,8 +43,8 @@ test('a loss in a later step is in the headline, the table, the charts, CSV, `re
   for (const chart of ['timeline', 'time'])
     expect(read(`charts/${chart}.svg`)).toContain('All 8 writes succeeded; acknowledged but lost: 8');
   const [names = '', cells = ''] = read('summary.csv').trim().split('\n');
-  expect(names).toMatch(/,upper_bounds,lost_own,lost_own_is_exact,lost_later,.*,lost_total,lost_total_is_exact,reads_backwards$/);
-  expect(cells).toMatch(/,0,1,8,1,0,1,8,1,$/);
+  expect(names).toMatch(/,upper_bounds,lost_own,lost_own_is_exact,lost_later,.*,lost_total,lost_total_is_exact,reads_backwards\b/);
+  expect(cells).toMatch(/,0,1,8,1,0,1,8,1,(,|$)/);
   expect(await kvctl(['compare', safe.folder, folder])).toContain('Lost writes of all steps: 0 in a, 8 in b.');
   expect(await kvctl(['report', join(folder, '..')])).toContain('Acknowledged writes were lost in 1 of 2 runs, 8 in all.');
 
