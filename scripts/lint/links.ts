@@ -9,7 +9,7 @@ const LOCAL_LINK = /(?:\]\(|<img src=")(?!https?:)([^)#\s"]*)(?:#([^)]*))?[)"]/g
 const NAMED_PAGE = /(?<![\w/])(docs\/[\w-]{1,60}\.md)(?:#([\w-]{1,80})|, "([^"\n]{1,80})")?/g;
 
 /** The package has these pages, because README.md links to them, but not the sources that they describe. */
-const ABOUT_SOURCES = ['src/README.md', 'ARCHITECTURE.md'];
+const ABOUT_SOURCES = ['src/README.md', 'src/read-a-benchmark.md', 'ARCHITECTURE.md'];
 
 export function brokenLinks(): string[] {
   const pages = filesLike('*.md', '.github/*.md', '{docs,examples}/*.md', 'src/**/*.md', 'test/*.md', 'test/{perf,released}/*.md');
