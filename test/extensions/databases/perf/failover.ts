@@ -110,6 +110,7 @@ function kvctlSubject({ nodes }: RealCluster): Subject {
       process.kill(paused.pid, 'SIGSTOP');
       return async () => {
         process.kill(paused.pid, 'SIGCONT');
+        await until('the restarted node responds', async () => !(await statuses()).includes(null), 60_000);
         await setDelay('0').finally(() => client.close());
       };
     },
