@@ -67,7 +67,7 @@ test('a link to a moment without a leader shows the latencies of its sender, whe
   await sender.locator('.answers button').first().click();
   await button(sender, 'Next').waitFor();
   const prices = await pricesOf(sender);
-  expect(prices.join(' ')).toMatch(/^([\d.]+\s*ms ?){6}$/);
+  expect(prices.join(' ')).toMatch(/^(~?[\d.]+\s*ms ?){6}$/);
   const hash = (await copyWith(sender, 'Copy link')).replace(/^[^#]*/, '');
 
   const recipient = await open();
