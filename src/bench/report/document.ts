@@ -1,6 +1,6 @@
 /**
  * The report of a run as a document. Each kind of run builds one (kinds/), and the terminal, Markdown and the web page only lay it out
- * (formats/), so all three show the same tables and sentences.
+ * (formats/). The web page of a scenario leaves out what it has already shown (formats/condense.ts).
  *
  * A document has, in this order: the headline, the parts, the summary, and the sections, which a web page folds away. The parts, the
  * summary and the sections consist of blocks, such as a table or a chart.
@@ -89,7 +89,7 @@ interface Copy {
   readonly isCopy?: boolean;
 }
 
-interface TableBlock extends Copy {
+interface TableBlock extends Copy, Pick<TitledTable, 'shortTitle' | 'topic'> {
   readonly kind: 'table';
   readonly table: Table;
   readonly title: string;

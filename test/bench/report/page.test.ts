@@ -2,7 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { chartsOf } from '../../../src/bench/report/document.ts';
+import type { Point } from '../../../src/bench/report/charts/point.ts';
+import { titles } from '../../../src/bench/report/condensed-title.ts';
+import { type Block, chartsOf } from '../../../src/bench/report/document.ts';
+import { condensed } from '../../../src/bench/report/formats/condense.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { reportPage } from '../../../src/bench/report/formats/page.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
@@ -118,6 +121,33 @@ test('the title of a table has only the conditions that the line of conditions l
   const { unfolded } = reportOf({ sweeps: [sweep()], marks: FAULTS }, withMetrics('rate'));
   expect(unfolded).toContain('<h2>Throughput: 10 writes per quorum</h2>');
   expect(unfolded).toMatch(/circumstances">.*10 at a time.*on 10 keys.*3 followers.*delay 50-150 ms/);
+});
+
+describe('what the page leaves out follows from data', () => {
+  const { document } = reportOf({ sweeps: [sweep()], marks: FAULTS }, withMetrics('rate'));
+  const table = document.summary.find((block) => block.kind === 'table')!;
+  const chart = document.summary.find((block) => block.kind === 'chart')!;
+  const kept = (...summary: Block[]) => condensed({ ...document, parts: [], sections: [], summary }).summary;
+
+  test('a title keeps a subject that reads like a condition', () => {
+    const { result } = makeRun({ sweeps: [sweep()] });
+    const subject = 'Throughput in "a: b, on 10 keys, c"';
+    const titled = titles(result, subject, { writes: '10', keys: '10', followers: '4' }, result.sweeps);
+    expect(kept({ ...table, ...titled })).toMatchObject([{ title: `${subject}: 10 writes per quorum, 4 followers` }]);
+  });
+
+  test('a table is a repetition by its topic and its cells, whatever its title is', () => {
+    const parity = { ...table, topic: 'parity of the loads' } as const;
+    expect([kept(table, table).length, kept(parity, { ...parity, title: 'Another title' }).length]).toEqual([2, 1]);
+  });
+
+  test.each([
+    ['the same points', 1, (point: Point) => point],
+    ['the same values in other rows', 2, (point: Point) => ({ ...point, row: `other ${point.row}` })],
+    ['the same values with other marks', 2, (point: Point) => ({ ...point, found: { ...point.found!, isThin: true } })],
+  ])('of two charts with %s, the page has %i', (_, charts, change) => {
+    expect(kept(chart, { ...chart, chart: { ...chart.chart, points: chart.chart.points!.map(change) } })).toHaveLength(charts);
+  });
 });
 
 test('the page has a parity table once, and the notes that only its second copy has', () => {

@@ -1,6 +1,9 @@
 /**
  * Leaves out of a web page what the same page has already shown. The terminal and Markdown get the whole document, and each chart keeps
  * its files.
+ *
+ * Invariant: no title is read or compared. Curves are compared by their rows, values and marks, and tables by their topic and cells.
+ * Only a note or a line of small print is compared as a text, and always as a whole.
  */
 import type { Chart, Picture } from '../charts/chart.ts';
 import { isExactZero, type Point } from '../charts/point.ts';
@@ -10,17 +13,15 @@ import { mainColumns, type TitledTable } from '../tables/table.ts';
 /** What the page has shown so far. */
 interface Shown {
   readonly curves: Set<string>;
-  /** The notes of each table, by its title and its cells. */
+  /** The notes of each table, by its topic and its cells. */
   readonly tables: Map<string, readonly string[]>;
   /** Lines of small print, like `After each row: kill n1`. */
   readonly lines: Set<string>;
-  /** The parts of the line of conditions. */
-  readonly conditions: readonly string[];
   hasChart: boolean;
 }
 
 export function condensed(document: ReportDocument): ReportDocument {
-  const shown: Shown = { curves: new Set(), tables: new Map(), lines: new Set(), conditions: document.circumstances, hasChart: false };
+  const shown: Shown = { curves: new Set(), tables: new Map(), lines: new Set(), hasChart: false };
   const unseen = (blocks: readonly Block[]): Block[] => blocks.flatMap((block) => unseenPartOf(block, shown));
   const parts = document.parts.map((part) => ({ ...part, blocks: unseen(part.blocks) }));
   const summary = unseen(document.summary);
@@ -35,11 +36,13 @@ function unseenPartOf(block: Block, shown: Shown): Block[] {
     const chart = unseenChart(block.chart, shown);
     return chart === null ? [] : [{ ...block, chart }];
   }
-  const { columns, rows, notes } = mainColumns(block.table);
-  const cells = JSON.stringify([block.title, columns.map(({ heading }) => heading), rows]);
-  const earlierNotes = shown.tables.get(cells);
-  if (earlierNotes !== undefined) return textBlocks(...notes.filter((note) => !earlierNotes.includes(note)));
-  shown.tables.set(cells, notes);
+  if (block.topic !== undefined) {
+    const { rows, notes } = mainColumns(block.table);
+    const cells = JSON.stringify([block.topic, rows]);
+    const earlierNotes = shown.tables.get(cells);
+    if (earlierNotes !== undefined) return textBlocks(...notes.filter((note) => !earlierNotes.includes(note)));
+    shown.tables.set(cells, notes);
+  }
   const { matrices } = block;
   const shortMatrices = matrices && {
     ...matrices,
@@ -68,19 +71,20 @@ function unseenChart(chart: Chart, shown: Shown): Chart | null {
   return { ...chart, ...(onPage && { onPage: short(onPage) }), ...(large && { large: short(large) }) };
 }
 
-/** Returns a text for each curve, which is equal for curves with the same name and values. */
+/** Returns a key for each curve, which is equal for curves that show the same measure of the same rows, with the same values and marks. */
 function curvesOf(points: readonly Point[]): string[] {
+  const keyOf = ({ measure, row, x, found }: Point): string => {
+    const marks = [found?.bound?.side, found?.isUnreliable === true, found?.isThin === true];
+    return JSON.stringify([measure, row, x, found?.value, ...marks]);
+  };
   const measured = points.filter(({ found }) => found !== null);
   const curves = Map.groupBy(measured, ({ line, measure }) => JSON.stringify([line, measure]));
-  return [...curves].map(([name, curve]) => name + JSON.stringify(curve.map(({ x, found }) => [x, found?.value])));
+  return [...curves.values()].map((curve) => curve.map(keyOf).join());
 }
 
-/** A title like `Lost writes: on 10 keys, 5 followers` loses the conditions that the line of conditions has. */
-function shortTable<Titled extends TitledTable>(titled: Titled, { conditions, lines }: Shown): Titled {
-  const [subject, ...others] = titled.title.split(': ');
-  const phrases = conditions.reduce((rest, condition) => rest.replace(`, ${condition}, `, ', '), `, ${others.join(': ')}, `).slice(2, -2);
+function shortTable<Titled extends TitledTable>(titled: Titled, { lines }: Shown): Titled {
   const subtitle = (titled.subtitle ?? []).filter((line) => isNew(line, lines));
-  return { ...titled, title: phrases === '' ? subject : `${subject}: ${phrases}`, subtitle };
+  return { ...titled, title: titled.shortTitle ?? titled.title, subtitle };
 }
 
 function isNew(text: string, seen: Set<string>): boolean {

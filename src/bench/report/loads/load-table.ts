@@ -23,8 +23,9 @@ import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { BenchResult, Phase, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
-import { actionLines, conditionColumn, titleWithConditions } from '../captions.ts';
+import { actionLines, conditionColumn } from '../captions.ts';
 import { isScenario } from '../classify.ts';
+import { titles } from '../condensed-title.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
@@ -222,7 +223,7 @@ function titledTable(run: Run, subject: string, lines: readonly Line[], { values
     !inColumns.includes(name) && (isScenario(run) || CONDITIONS[name].of === 'load' || name === 'quorum');
   const withoutPhases = loads.filter(({ sweep }) => hasCurve(sweep));
   return {
-    title: titleWithConditions(subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads)),
+    ...titles(run, subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads)),
     subtitle: [
       ...stepLines(loads, inColumns),
       ...actionLines(withoutPhases, ['actions']),

@@ -8,11 +8,13 @@
 
 import { list } from '../../../lib/text.ts';
 import {
+  CONDITIONS,
   type ConditionName,
   type Conditions,
   describeConditions,
   differingConditions,
   pickConditions,
+  sharedConditions,
   shownConditions,
 } from '../../analysis/conditions.ts';
 import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
@@ -27,6 +29,7 @@ import { clusterNote, conditionColumn } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
 import { suitsGrid } from '../charts/metric-plot.ts';
 import { staleByQuorumChart, staleCurvesChart } from '../charts/stale-charts.ts';
+import { titles } from '../condensed-title.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
 import { slug } from '../format.ts';
 import { explainMetric, explainRange, explainTotal, type Place, placeOf } from '../headline/by-row.ts';
@@ -147,22 +150,24 @@ export function staleBlocks(result: RunResult): Block[] {
   // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
   const blocks = titledBlocks({
     title,
-    matrices: staleMatrices(rows, named, title),
+    matrices: staleMatrices(result, rows, named, title),
     table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(rows)}.`, ...(isShownInFull(result) ? staleFailures(result) : [])] },
   });
   return [...chartBlocks(...charts), ...blocks.map((block) => ({ ...block, isWhole: !isShownInFull(result) }))];
 }
 
 /** Returns undefined unless a step sweeps both quorums, and reads at one time. Several times are a third parameter. */
-function staleMatrices(rows: readonly StaleRow[], named: readonly StaleMetric[], title: string): Matrices | undefined {
+function staleMatrices(run: RunResult, rows: readonly StaleRow[], named: readonly StaleMetric[], title: string): Matrices | undefined {
   const steps = matrixSteps(inOrderOfSweep(rows)).filter((ofStep) => timesOf(ofStep).length === 1);
   if (steps.length === 0) return undefined;
   const shown = named.length > 0 ? named : [STALE_SHARE];
   const matricesOf = (ofStep: readonly StaleRow[], metrics: readonly StaleMetric[]): TitledTable[] => {
+    const ofCluster = pickConditions(sharedConditions(ofStep), (name) => CONDITIONS[name].of === 'cluster');
     const matrices = metrics.map((metric, index) => {
       const subject = `${metric.title} ${timesOf(ofStep)[0]} ms after the acknowledgement${inStep(ofStep)}`;
       const column = shownColumn(metric, (row: StaleRow) => readPoint(metric, row, row.measured.points[0]));
-      return { title: index === 0 ? `${subject}: ${clusterNote(ofStep)}` : metric.title + inStep(ofStep), table: matrixOf(ofStep, column) };
+      const titled = index === 0 ? titles(run, subject, ofCluster) : { title: metric.title + inStep(ofStep) };
+      return { ...titled, table: matrixOf(ofStep, column) };
     });
     return withNotesAtEnd(matrices, []);
   };

@@ -169,7 +169,11 @@ function tableOfLines(run: Run, all: readonly Load[], layout: ParityLayout): Tit
     ...outcome,
   ];
   // `answer` is the note that a web page shows above the table, as its result.
-  return { title: parityTitle(loads, isByPosition, steps.length > 0), table: { ...tableOf(columns, lines), notes, answer: outcome[0] } };
+  return {
+    title: parityTitle(loads, isByPosition, steps.length > 0),
+    topic: 'parity of the loads',
+    table: { ...tableOf(columns, lines), notes, answer: outcome[0] },
+  };
 }
 
 /** Says once that the followers matched: after each load, or else at the steps that have no line. */

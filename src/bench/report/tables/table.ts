@@ -24,6 +24,10 @@ export interface Table {
 export interface TitledTable {
   /** Says what the values are, like `Latency: 100 writes per quorum`. */
   readonly title: string;
+  /** The title without the conditions that all loads of the run share, for a condensed page. */
+  readonly shortTitle?: string;
+  /** Present if a report can have several tables on this topic, whose cells may be equal. */
+  readonly topic?: 'parity of the loads';
   /** Lines below the title, with the conditions and the faults of single steps. */
   readonly subtitle?: readonly string[];
   readonly table: Table;
