@@ -1,8 +1,10 @@
 /** The central experiment of kvctl, for each kind of cluster. At 20 writes/s and a delay of 500 ms, a crash at quorum 0 loses 10 writes. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
+import type { Sample } from '../../src/store/client/sample.ts';
 import { finished } from '../cli/kvctl.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { homeOfTest } from './home-per-test.ts';
@@ -48,7 +50,8 @@ export async function expectWritesOnTheirWayLost({ store = 'sqlite', fault = 'ki
   };
   await until('n2 is the new leader', leads, 600_000);
   const lines = readFileSync(join(home.path, 'run/samples.ndjson'), 'utf8').trimEnd().split('\n');
-  const keys = lines.map((line): string => JSON.parse(line).key);
+  const writes = lines.map((line): Sample => JSON.parse(line));
+  const keys = writes.map(({ key }) => key);
   const statuses = await Promise.all(keys.map(async (key) => (await fetch(`${successor}/kv/${key}`)).status));
   await fetch(`${successor}/kv/read`, { method: 'PUT', headers: { 'content-type': 'application/json' }, body: '{"value":1}' });
 
@@ -59,5 +62,9 @@ export async function expectWritesOnTheirWayLost({ store = 'sqlite', fault = 'ki
   expect([new Set(keys).size, row?.lost]).toEqual([40, statuses.filter((status) => status === 404).length]);
   expect(row?.parity_at_last_ack).toMatchObject({ match: 0, lag: FOLLOWERS });
   if (store === 'sqlite') expect(row?.late_crash).toBeUndefined();
-  if (row?.late_crash === undefined) expect(row?.lost).toBeOneOf([9, 10, 11]);
+  if (row?.late_crash !== undefined) return;
+  // These are 10 writes, unless a busy machine has delayed the last ones. The leader accepted each write between its start and its end.
+  const lastOf = (time: 'startMs' | 'endMs'): number => Math.max(...writes.map((write) => write[time]));
+  expect(row?.lost).toBeGreaterThanOrEqual(writes.filter(({ startMs }) => startMs > lastOf('endMs') - 500).length - 1);
+  expect(row?.lost).toBeLessThanOrEqual(writes.filter(({ endMs }) => endMs > lastOf('startMs') - 500).length + 1);
 }
