@@ -27,6 +27,7 @@ const OF_CORE = [
   'test/cli/completion.integration.test.ts',
   'test/cli/files.integration.test.ts',
   'test/cli/options/limits.integration.test.ts',
+  'test/cli/read-after.integration.test.ts',
   'test/cli/result-folders.integration.test.ts',
   'test/cli/reworded-errors.integration.test.ts',
   'test/cli/running.integration.test.ts',

@@ -19,6 +19,8 @@ interface Condition {
   readonly noun: string;
   readonly unit?: string;
   readonly isNumber?: true;
+  /** Present if it is a count that the run measures. Rows with different counts still ran under the same condition, and share their range. */
+  readonly isMeasured?: true;
   /** A caption leaves out this value. */
   readonly default?: string;
   /**
@@ -80,10 +82,14 @@ const ENTRIES = {
     noun: 'rate',
     unit: '/s',
     isNumber: true,
-    phrase: (value) => (value === CHANGING ? 'at a changing rate' : `${count(Number(value), 'request')} per second`),
+    // The reads of `read_after` are sent in addition to the rate.
+    phrase: (value, { used_keys: readsBack }) =>
+      value === CHANGING ? 'at a changing rate' : `${count(Number(value), readsBack ? 'write' : 'request')} per second`,
   },
   stages: { of: 'load', noun: 'stages', phrase: (value) => value },
   keys: { of: 'load', noun: 'keys', isNumber: true, phrase: (value) => `on ${count(Number(value), 'key')}` },
+  // A load with `read_after` has this in place of `keys`, because it adds a key whenever all are in use.
+  used_keys: { of: 'load', noun: 'keys in turn', isMeasured: true, phrase: (value) => `on ${value} ${value === '1' ? 'key' : 'keys'}` },
   value_bytes: {
     of: 'load',
     noun: 'value size',
@@ -99,6 +105,14 @@ const ENTRIES = {
     default: '0',
     phrase: (value, { read_from: selector }) => `${exactPercent(Number(value))} ${selector ? readsAt(selector) : 'reads'}`,
   },
+  read_after: {
+    of: 'load',
+    noun: 'read after',
+    unit: 'ms',
+    isNumber: true,
+    phrase: (value) => `a read ${value === '0' ? 'right' : `${value} ms`} after each write`,
+  },
+  min_version: { of: 'load', noun: 'min_version', default: 'false', phrase: () => 'with min_version' },
   read_from: {
     of: 'load',
     noun: 'place of the reads',
@@ -143,7 +157,19 @@ export interface Conditioned {
 /** Returns the conditions that are known and equal in all rows, as they are stored. */
 export function equalConditions(rows: readonly Conditioned[]): Conditions {
   const first = rows[0]?.conditions ?? {};
-  return pickConditions(first, (name) => rows.every(({ conditions }) => conditions[name] === first[name]));
+  const shared = pickConditions(first, (name) => rows.every(({ conditions }) => compared(name, conditions) === compared(name, first)));
+  const measured = CONDITION_NAMES.filter((name) => CONDITIONS[name].isMeasured && shared[name] != null);
+  return { ...shared, ...Object.fromEntries(measured.map((name) => [name, rangeOf(rows.map(({ conditions }) => `${conditions[name]}`))])) };
+}
+
+function compared(name: ConditionName, conditions: Conditions): Conditions[ConditionName] {
+  return CONDITIONS[name].isMeasured ? conditions[name] && 'measured' : conditions[name];
+}
+
+/** Returns a text like `10 to 14` for counts, or for such ranges. */
+function rangeOf(values: readonly string[]): string {
+  const counts = values.flatMap((value) => value.split(' to ')).map(Number);
+  return [...new Set([Math.min(...counts), Math.max(...counts)])].join(' to ');
 }
 
 /**
@@ -170,7 +196,7 @@ export function shownConditions(row: Conditioned): Conditions {
 /** Returns the conditions that have several values. An unknown value is no difference. */
 export function differingConditions(rows: readonly Conditioned[]): ConditionName[] {
   return CONDITION_NAMES.filter((name) => {
-    const known = rows.map(({ conditions }) => conditions[name]).filter((value) => value !== undefined);
+    const known = rows.map(({ conditions }) => compared(name, conditions)).filter((value) => value !== undefined);
     return new Set(known).size > 1;
   });
 }

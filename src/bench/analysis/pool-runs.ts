@@ -138,7 +138,7 @@ function poolRows(rows: readonly Row[]): Row & { readonly runs: readonly Row[] }
 export function poolReads(rows: readonly Row[]): ReadResult | null {
   const all = rows.flatMap(({ reads }) => reads ?? []);
   if (all.length === 0) return null;
-  const pooled = poolRequests(all);
+  const pooled = { ...poolRequests(all), ...(all.some(({ late }) => late !== undefined) && { late: sum(all, ({ late }) => late) }) };
   if (all.every(({ stale }) => stale === undefined)) return pooled;
   const judged = { ...pooled, stale: sum(all, ({ stale }) => stale), unjudged: sum(all, ({ unjudged }) => unjudged) };
   const isCounted = all.every(({ successes, backwards }) => backwards !== undefined || successes === 0);

@@ -10,6 +10,7 @@ import { traitsOf } from '../../traits/traits.ts';
 import { type Conditions, settingOfParameter } from '../analysis/conditions.ts';
 import { clusterConditions, type DescribedCluster, settingsCondition } from '../analysis/rows/row-conditions.ts';
 import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
+import { hasReads } from '../plan/load.ts';
 import { clusterAfter, type ExperimentPlan, type Step } from '../plan/plan.ts';
 
 /** Returns the store and its settings, for a result that has no other record of its cluster. */
@@ -52,7 +53,7 @@ function sweptParameters({ sweeps }: ExperimentPlan, step: Step): string[] {
 }
 
 function readsAtFollower(step: Step): boolean {
-  return step.kind === 'stale-reads' || (step.kind === 'measure' && step.load.readShare > 0 && step.load.readFrom !== AT_LEADER);
+  return step.kind === 'stale-reads' || (step.kind === 'measure' && hasReads(step.load) && step.load.readFrom !== AT_LEADER);
 }
 
 function hasFault(step: Step): boolean {

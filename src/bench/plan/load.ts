@@ -8,6 +8,8 @@
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, list } from '../../lib/text.ts';
 import { exactPercent, formatMs, type Ms } from '../../lib/units.ts';
+import type { StoreName } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
 import { type Ramp, rampDuration, rampPeak } from './pacer.ts';
 
@@ -44,6 +46,10 @@ export interface LoadOptions extends Ramp {
   readonly valueBytes: number;
   /** The probability that a request is a read, from 0 to 1. */
   readonly readShare: number;
+  /** The time from the acknowledgement of each write to a read of its key; null without such reads. It excludes a `readShare`. */
+  readonly readAfterMs: Ms | null;
+  /** True if each of these reads names the version of its write, for which the node then waits. */
+  readonly hasMinVersion: boolean;
   /** A selector of the nodes that get the reads. Only `leader` follows a change of the leader during the load. */
   readonly readFrom: string;
   /** How many of these nodes each read asks. */
@@ -63,6 +69,8 @@ export const LAB_LOAD: LoadOptions = {
   keys: 10,
   valueBytes: 16,
   readShare: 0,
+  readAfterMs: null,
+  hasMinVersion: false,
   readFrom: AT_LEADER,
   readQuorum: 1,
   rate: null,
@@ -81,12 +89,16 @@ export function isOpenLoop({ executor }: Pick<LoadOptions, 'executor'>): boolean
   return executor === 'constant-arrival-rate' || executor === 'ramping-arrival-rate';
 }
 
+export function hasReads({ readShare, readAfterMs }: LoadOptions): boolean {
+  return readShare > 0 || readAfterMs !== null;
+}
+
 /**
  * Warns of a closed loop that reads at other nodes than the leader. The same clients serve all nodes, so sooner or later all of them wait
  * for a paused node. `rate` is the name of the setting that makes the loop open, for the message.
  */
 export function sharedClientWarnings(load: LoadOptions, rate: string): string[] {
-  if (load.readFrom === AT_LEADER || isOpenLoop(load)) return [];
+  if (load.readFrom === AT_LEADER || isOpenLoop(load) || load.readAfterMs !== null) return [];
   return [`without ${rate}, a paused or slow node can capture all clients, and so stop the requests to the other nodes`];
 }
 
@@ -156,6 +168,16 @@ export function checkReadQuorum(readQuorum: number, nodes: readonly string[], se
   return fail(`a read cannot ask ${readQuorum} different nodes, because ${setting} selects only ${list(nodes)}`);
 }
 
+/** Fails for a database, whose reads cannot name a version. */
+export function checkMinVersion(store: StoreName): Result<null> {
+  const { hasGateway, title, databaseSettings } = traitsOf(store);
+  if (!hasGateway) return ok(null);
+  const instead = databaseSettings.includes('synchronous_commit')
+    ? 'set `synchronous_commit: remote_apply` in `settings`, or read'
+    : 'read';
+  return fail(`a read at ${title} cannot wait for a version: ${instead} at the leader`);
+}
+
 /** Returns the number of writes of the whole row, or null if only the duration limits it. */
 export function totalWrites({ executor, writes, concurrency }: LoadOptions): number | null {
   return writes !== null && executor === 'per-vu-iterations' ? writes * concurrency : writes;
@@ -183,8 +205,9 @@ export const WRITE_COST_MS = 0.2;
 /** Time that a request takes in addition to the simulated delays. */
 export const REQUEST_OVERHEAD_MS = 2;
 
-/** Returns the expected duration of the load, if a write takes `latencyMs` on average. */
-export function expectedLoadMs(load: LoadOptions, latencyMs: Ms): Ms {
+/** Returns the expected duration of the load, if a write takes `writeMs` on average. */
+export function expectedLoadMs(load: LoadOptions, writeMs: Ms): Ms {
+  const latencyMs = writeMs + (load.readAfterMs ?? 0);
   // The duration only limits when requests are started, so the last response may come one latency later.
   const longestMs = (durationOf(load) ?? Number.POSITIVE_INFINITY) + latencyMs;
   const writes = totalWrites(load);
@@ -200,11 +223,16 @@ export function expectedLoadMs(load: LoadOptions, latencyMs: Ms): Ms {
   return Math.min(sendingMs + latencyMs, longestMs);
 }
 
+/** Returns the expected fraction of writes among the requests. */
+export function writeFractionOf({ readShare, readAfterMs }: LoadOptions): number {
+  return readAfterMs === null ? 1 - readShare : 0.5;
+}
+
 /** Returns about how many requests the load sends, if one takes `latencyMs`. A ramp counts with its peak. */
 export function expectedRequests(load: LoadOptions, latencyMs: Ms): number {
   const byWrites = (totalWrites(load) ?? Number.POSITIVE_INFINITY) / (1 - load.readShare);
-  const byDuration = requestsPerMs(load, latencyMs) * (durationOf(load) ?? Number.POSITIVE_INFINITY);
-  return Math.min(byWrites, byDuration);
+  const byDuration = requestsPerMs(load, latencyMs + (load.readAfterMs ?? 0)) * (durationOf(load) ?? Number.POSITIVE_INFINITY);
+  return Math.min(byWrites, byDuration) * (load.readAfterMs === null ? 1 : 2);
 }
 
 function requestsPerMs(load: LoadOptions, latencyMs: Ms): number {
@@ -215,21 +243,24 @@ function requestsPerMs(load: LoadOptions, latencyMs: Ms): number {
 
 /** Returns a description for people, without a full stop. */
 export function describeLoad(load: LoadOptions): string {
-  const { concurrency, rate, executor, durationMs, writes } = load;
+  const { concurrency, rate, executor, durationMs, writes, readAfterMs } = load;
+  const paced = readAfterMs === null ? 'requests' : 'writes';
   const loop = {
     'shared-iterations': `${concurrency} at a time`,
     'per-vu-iterations': `${concurrency} at a time`,
     'constant-vus': `${concurrency} at a time`,
     'ramping-vus': `concurrency ${describeStages(load)}`,
-    'constant-arrival-rate': `open loop, ${rate} requests/s, timed from the intended start`,
-    'ramping-arrival-rate': `open loop, requests/s ${describeStages(load)}, timed from the intended start`,
+    'constant-arrival-rate': `open loop, ${rate} ${paced}/s, timed from the intended start`,
+    'ramping-arrival-rate': `open loop, ${paced}/s ${describeStages(load)}, timed from the intended start`,
   }[executor];
   const parts: string[] = [];
   if (writes !== null) parts.push(executor === 'per-vu-iterations' ? `${writes} writes of each client` : `${writes} writes`);
   if (durationMs !== null) parts.push(writes === null ? formatMs(durationMs) : `at most ${formatMs(durationMs)}`);
-  parts.push(`${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop);
+  parts.push(readAfterMs === null ? `${load.keys} keys` : 'keys in turn', `values of ${load.valueBytes} bytes`, loop);
   const place = load.readFrom === AT_LEADER ? '' : ` at ${load.readFrom}`;
   if (load.readShare !== 0) parts.push(`reads ${exactPercent(load.readShare)}${place}`);
+  if (readAfterMs !== null) parts.push(`each write read${place} after ${formatMs(readAfterMs)}`);
+  if (load.hasMinVersion) parts.push('with min_version');
   if (load.readQuorum !== 1) parts.push(`read quorum ${load.readQuorum}`);
   if (load.warmup !== 0) parts.push(`after ${count(load.warmup, 'unmeasured write')}`);
   return parts.join(', ');

@@ -17,7 +17,7 @@ interface MixSpec extends Pick<LoadOptions, 'keys' | 'valueBytes' | 'readShare'>
 }
 
 /** `valueText` is JSON text. */
-type PlannedRequest =
+export type PlannedRequest =
   { readonly op: 'put'; readonly key: string; readonly valueText: string } | { readonly op: 'get'; readonly key: string };
 
 export class RequestMix {
@@ -60,6 +60,34 @@ export class RequestMix {
     const key = keyPrefix + name;
     if (!isWrite) return { op: 'get', key };
     return { op: 'put', key, valueText: valueTextOf(this.#spec.label, index, this.#spec.valueBytes) };
+  }
+}
+
+/**
+ * The keys of writes that are read back. They take turns, but a key is not written again until its reads have ended, because the later
+ * write would change what they find, and wait for the lock of the row. If all keys are in use, another one is added.
+ */
+export class FreeKeys {
+  readonly #prefix: string;
+  readonly #count: number;
+  /** In the order in which they were released. */
+  readonly #released = new Set<string>();
+  #used = 0;
+
+  constructor(prefix: string, count: number) {
+    this.#prefix = prefix;
+    this.#count = count;
+  }
+
+  take(): string {
+    const [oldest] = this.#released;
+    if (this.#used < this.#count || oldest === undefined) return this.#prefix + keyNamed(this.#used++);
+    this.#released.delete(oldest);
+    return oldest;
+  }
+
+  release(key: string): void {
+    this.#released.add(key);
   }
 }
 

@@ -60,7 +60,7 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
   const rows = rowsOfCluster(plan, rebuild);
   // Reads need values of the size of this cluster's first row. Without reads, every cluster warms up as the first one does.
-  const [firstRow] = rows.some(hasReads) ? rows : rowsOf(plan);
+  const [firstRow] = rows.some(readsRandomKeys) ? rows : rowsOf(plan);
   const load = firstRow?.load ?? LAB_LOAD;
   const filledKeys = countFilledKeys(plan, rows, load);
   // The same writes warm up and fill, so the larger of the two numbers is enough for both jobs.
@@ -94,7 +94,7 @@ function defaultWarmingWrites({ steps }: ClusterExperiment, { valueBytes }: Load
  */
 function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], warmUpLoad: LoadOptions): number {
   const { initialWarmUp } = plan;
-  const readKeys = Math.max(0, ...rows.filter(hasReads).map(({ load }) => load.keys));
+  const readKeys = Math.max(0, ...rows.filter(readsRandomKeys).map(({ load }) => load.keys));
   const refillSizes = rows.filter((row) => needsRefill(plan, row)).map(({ load }) => load.valueBytes);
   // If the user has chosen the number of warm-up writes, only the refills count against the limit on bytes.
   const sizes = initialWarmUp === undefined ? [warmUpLoad.valueBytes, ...refillSizes] : refillSizes;
@@ -103,14 +103,15 @@ function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], 
   return Math.min(readKeys, initialWarmUp ?? MAX_FILL.keys, fittingKeys);
 }
 
-function hasReads({ load }: MeasureStep): boolean {
+/** A read of `read_after` finds the value of its own write, and so needs no filled keys. */
+function readsRandomKeys({ load }: MeasureStep): boolean {
   return load.readShare > 0;
 }
 
 /** Returns true if the row reads, and its step sweeps the value size. `fixed` has the other parameters of a step that sweeps several. */
 function needsRefill({ sweeps }: ClusterExperiment, row: MeasureStep): boolean {
   const sweep = row.sweep === null ? undefined : sweeps[row.sweep];
-  return hasReads(row) && (sweep?.parameter === 'value_bytes' || sweep?.fixed?.value_bytes !== undefined);
+  return readsRandomKeys(row) && (sweep?.parameter === 'value_bytes' || sweep?.fixed?.value_bytes !== undefined);
 }
 
 /** What the keys need so that the reads of a row find its values. */
@@ -125,7 +126,7 @@ export function fillingOf(plan: ClusterExperiment, row: MeasureStep): Filling {
   const rebuild = earlierSteps.findLast((step) => step.kind === 'cluster') ?? null;
   const { filledKeys } = warmUpOf(plan, rebuild);
   const { keys, valueBytes } = row.load;
-  const isLimited = hasReads(row) && plan.initialWarmUp === undefined && filledKeys < keys;
+  const isLimited = readsRandomKeys(row) && plan.initialWarmUp === undefined && filledKeys < keys;
   const limitedTo = isLimited ? filledKeys : undefined;
   if (!needsRefill(plan, row)) return { refill: null, limitedTo };
   const rows = rowsOfCluster(plan, rebuild);

@@ -44,6 +44,8 @@ export const PARAMETERS: Readonly<Record<Parameter | 'load', ParameterWords>> = 
   writes: { ...CONDITIONS.writes, axis: 'writes of the load', isCount: true },
   value_bytes: { ...CONDITIONS.value_bytes, axis: 'bytes of each value' },
   read_share: { ...CONDITIONS.read_share, axis: 'fraction of the requests that are reads' },
+  read_after: { ...CONDITIONS.read_after, axis: 'time from the acknowledgement of a write to its read, ms' },
+  min_version: { ...CONDITIONS.min_version, axis: 'whether a read waits for the version of its write' },
   read_from: { ...CONDITIONS.read_from, axis: 'nodes that get the reads' },
   read_quorum: { ...CONDITIONS.read_quorum, axis: 'read quorum: nodes that one read asks' },
   failover: { ...CONDITIONS.failover, axis: 'how long the leader must be silent before another node takes over' },
@@ -110,8 +112,8 @@ export function shownValue(parameter: Parameter, value: string): string {
 }
 
 /** Converts a delay like `1s` to ms, because axes and sentences add that unit. Other values stay as they were written. */
-function withoutUnit(parameter: Parameter, value: string): string {
-  if (parameter !== 'delay' || !TIME_WITH_UNIT.test(value)) return value;
+export function withoutUnit(parameter: Parameter, value: string): string {
+  if (PARAMETERS[parameter].unit !== 'ms' || !TIME_WITH_UNIT.test(value)) return value;
   const delays = parseDelays(value);
   return delays.ok ? formatDelays(delays.value) : value;
 }

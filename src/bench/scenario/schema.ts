@@ -114,6 +114,13 @@ const load = z
     read_share: share
       .optional()
       .describe('The fraction of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
+    read_after: duration
+      .optional()
+      .describe('Reads the key of each acknowledged write once, this long after the acknowledgement. Not together with `read_share`.'),
+    min_version: z
+      .boolean()
+      .optional()
+      .describe("With `true`, a read of `read_after` waits until its node has the write. Only for kvctl's nodes."),
     read_from: nodes.optional().describe('The nodes that get the reads (default: leader).'),
     read_quorum: readQuorum.optional().describe('How many of these nodes each read asks (default 1). It returns the newest version.'),
     rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
@@ -196,9 +203,21 @@ const during = z
 
 const value = z.union([z.string(), z.number()]);
 const values = z.union([z.string(), z.number(), z.array(value).min(1).max(MAX_ENTRIES)]);
-const { concurrency, rate, writes, keys, value_bytes, read_share, read_from, read_quorum } = load.shape;
+const booleans = z.union([z.boolean(), z.array(z.boolean()).min(1).max(MAX_ENTRIES)]);
+const { concurrency, rate, writes, keys, value_bytes, read_share, read_after, min_version, read_from, read_quorum } = load.shape;
 /** The parameters that a sweep can vary, each with the schema of its values: first those of the load, then all others. */
-const LOAD_PARAMETERS = { concurrency, rate, writes, keys, value_bytes, read_share, read_from, read_quorum } as const;
+const LOAD_PARAMETERS = {
+  concurrency,
+  rate,
+  writes,
+  keys,
+  value_bytes,
+  read_share,
+  read_after,
+  min_version,
+  read_from,
+  read_quorum,
+} as const;
 /** The value of a setting is checked with the cluster of its row. */
 const SETTING_VALUES = bySettingParameter(() => value);
 export const SWEPT_VALUES = {
@@ -218,7 +237,9 @@ export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
 export const SWEEP_NAMES = [...SWEEP_PARAMETERS.filter((parameter) => settingOfParameter(parameter) === null), 'settings.NAME'];
 export const SWEPT_LOAD = Object.keys(LOAD_PARAMETERS) as (keyof typeof LOAD_PARAMETERS)[];
 const sweep = z
-  .strictObject(Object.fromEntries(SWEEP_PARAMETERS.map((parameter) => [parameter, values.optional()])))
+  .strictObject(
+    Object.fromEntries(SWEEP_PARAMETERS.map((parameter) => [parameter, (parameter === 'min_version' ? booleans : values).optional()])),
+  )
   .refine((given) => Object.keys(given).length > 0, {
     message: `expected one of ${SWEEP_NAMES.join(', ')}`,
     // A sweep whose only parameter is misspelt already has an error, and should not also be reported as empty.

@@ -159,6 +159,8 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
     keys: config.keys ?? LAB_LOAD.keys,
     valueBytes: config.value_bytes ?? LAB_LOAD.valueBytes,
     readShare: config.read_share ?? 0,
+    readAfterMs: config.read_after === undefined ? null : msOf(config.read_after),
+    hasMinVersion: config.min_version ?? false,
     readFrom: config.read_from?.trim() ?? LAB_LOAD.readFrom,
     readQuorum: config.read_quorum ?? LAB_LOAD.readQuorum,
     rate: config.rate ?? null,
@@ -166,6 +168,8 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
     start: config.start ?? 0,
     warmup: config.warmup ?? 0,
   };
+  if (load.readAfterMs !== null && load.readShare > 0)
+    throw new ScenarioMistake(path, '`read_after` cannot be used with `read_share`, because one percentage would mix two kinds of reads');
   const validation = checkLoad(load, (field) => field);
   if (!validation.ok) throw new ScenarioMistake(path, validation.message);
   const writes = totalWrites(load);
@@ -227,12 +231,12 @@ function unwrap<T>(parsed: Result<T>): T {
   throw new Error(parsed.message);
 }
 
-export type SweepInput = string | number | readonly (string | number)[];
+export type SweepInput = string | number | boolean | readonly (string | number | boolean)[];
 
 /** Returns the values of a sweep in their order, with ranges like `1-5` written out. Fails if a value is wrong or occurs twice. */
 export function sweepValues(parameter: SweepParameter, given: SweepInput): Result<string[]> {
   // A delay such as `0-100` is one value, and not a range of values. So is a selector such as `n2,n3`.
-  const isOneValue = parameter === 'delay' || parameter === 'failover' || parameter === 'read_from';
+  const isOneValue = (['delay', 'failover', 'read_after', 'read_from'] as SweepParameter[]).includes(parameter);
   // The values of a setting can be any texts, such as `200ms`.
   const asTexts = (text: string): string[] | null =>
     settingOfParameter(parameter) === null ? null : text.split(',').map((part) => part.trim());
@@ -244,11 +248,11 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
   for (const value of values) {
     const zeroMistake = leadingZeroMistake(value);
     if (zeroMistake !== null) return fail(zeroMistake);
-    const parsed = SWEPT_VALUES[parameter].safeParse(numberOrText(parameter === 'store' ? storeNamed(value) : value));
+    const parsed = SWEPT_VALUES[parameter].safeParse(typedValue(parameter, value));
     const [mistake] = parsed.error?.issues ?? [];
     if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(numberOrText(value))}`);
-    // Numbers keep their spelling, because it is part of the names of rows. A `failover` is a duration, so its 0 must become `0ms`.
-    const keepsSpelling = typeof numberOrText(value) === 'number' && parameter !== 'failover';
+    // Numbers keep their spelling, because it is part of the names of rows. The 0 of a duration must become `0ms`.
+    const keepsSpelling = typeof numberOrText(value) === 'number' && parameter !== 'failover' && parameter !== 'read_after';
     normalized.push(keepsSpelling ? value : `${parsed.data}`);
   }
 
@@ -259,7 +263,7 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
 /** Returns the load with those of the swept values that belong to a load. */
 export function withParameters(load: ScenarioLoad, values: SweptValues): ScenarioLoad {
   const sweptFields = SWEPT_LOAD.filter((field) => field in values);
-  return { ...load, ...Object.fromEntries(sweptFields.map((field) => [field, numberOrText(values[field] as string)])) };
+  return { ...load, ...Object.fromEntries(sweptFields.map((field) => [field, typedValue(field, values[field] as string)])) };
 }
 
 /** Expands numbers and ranges like `1,3-5`, or splits another comma list; null if the text is neither. */
@@ -279,6 +283,12 @@ function expandRange(text: string): string[] | null {
   const [, first, last = first] = match;
   const length = Math.min(Number(last) - Number(first) + 1, MAX_STEPS + 1);
   return length > 0 ? Array.from({ length }, (_, index) => `${Number(first) + index}`) : null;
+}
+
+/** Returns a swept value as the field of the same name has it. */
+function typedValue(parameter: SweepParameter, text: string): string | number | boolean {
+  if (parameter === 'min_version' && (text === 'true' || text === 'false')) return text === 'true';
+  return numberOrText(parameter === 'store' ? storeNamed(text) : text);
 }
 
 /** Returns a number if the text is one, as YAML does. */

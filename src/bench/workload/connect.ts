@@ -65,7 +65,7 @@ export class MovingTarget {
       node: this.#node,
       open: () => current.open(),
       put: (key, valueText, quorum) => current.put(key, valueText, quorum),
-      get: (key) => current.get(key),
+      get: (key, minVersion) => current.get(key, minVersion),
       close: () => {
         this.#reconnectors.delete(move);
         return current.close();

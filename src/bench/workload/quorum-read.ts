@@ -30,5 +30,6 @@ export function combineResponses<Response extends LoadResponse>(responses: reado
     version !== null && (other === null || isNewer(versionOf(version), versionOf(other)));
   const returned = responses.find(({ ok }) => !ok) ?? responses.reduce((newest, each) => (hasNewerValue(each, newest) ? each : newest));
   const startMs = Math.min(...responses.map((each) => each.startMs));
-  return { ...returned, startMs, endMs: Math.max(...responses.map((each) => each.endMs)) };
+  const asked = responses.length > 1 && { asked: responses.map(({ node = '' }) => node) };
+  return { ...returned, ...asked, startMs, endMs: Math.max(...responses.map((each) => each.endMs)) };
 }

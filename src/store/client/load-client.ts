@@ -14,7 +14,7 @@ import { plainSuccessIn } from '../api/plain-success.ts';
 import type { Sample } from './sample.ts';
 
 /** The result of one request. `startMs` and `endMs` are times of `performance.now()`. */
-export type LoadResponse = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
+export type LoadResponse = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs' | 'afterMs' | 'lateMs'>;
 
 // Only kvctl's own API returns version and acks of every write, so it is requested even if the node serves another one.
 const HEADERS = [DIALECT_HEADER, NATIVE];
@@ -24,6 +24,9 @@ const JSON_HEADERS = [...HEADERS, 'content-type', 'application/json'];
  * response repeats the value, and values of benchmarks have at most 1 MiB.
  */
 const MAX_BYTES = 2 * 2 ** 20;
+
+/** How long a node waits for the version that a read names. It must give up before the client does, which waits 5 s for a read. */
+const VERSION_TIMEOUT_MS = 4_000;
 
 /** Nothing writes this key. */
 const ABSENT_KEY = 'kvctl_bench_absent';
@@ -39,7 +42,8 @@ export interface LoadClient {
   open(): Promise<void>;
   /** The quorum is null for that of the cluster. */
   put(key: string, valueText: string, quorum: number | null): Promise<LoadResponse>;
-  get(key: string): Promise<LoadResponse>;
+  /** Only kvctl's own nodes take a `minVersion`, and then wait until they have that write. */
+  get(key: string, minVersion?: string): Promise<LoadResponse>;
   /** A request that is under way ends as unanswered. */
   close(): Promise<void>;
 }
@@ -86,8 +90,10 @@ export class LoadConnection implements LoadClient {
     return this.send('PUT', `/kv/${key}${quorum === null ? '' : `?quorum=${quorum}`}`, `{"value":${valueText}}`);
   }
 
-  get(key: string): Promise<LoadResponse> {
-    return this.send('GET', `/kv/${key}${this.#readQuery}`, null);
+  get(key: string, minVersion?: string): Promise<LoadResponse> {
+    const path = `/kv/${key}${this.#readQuery}`;
+    if (minVersion === undefined) return this.send('GET', path, null);
+    return this.send('GET', `${path}${this.#readQuery === '' ? '?' : '&'}min_version=${minVersion}&timeout_ms=${VERSION_TIMEOUT_MS}`, null);
   }
 
   /** Sends a request and never rejects. The caller must wait for the result before it sends the next one. `path` is sent as it is. */

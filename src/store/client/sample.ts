@@ -16,6 +16,8 @@ export const sampleSchema = z.object({
   op: z.enum(['put', 'get']).describe('`put` or `get`'),
   key: z.string().describe('the key'),
   intendedMs: z.number().describe('when the request was due'),
+  afterMs: z.number().optional().describe('for a read of `read_after`: its planned time after the write with the same `index`'),
+  lateMs: z.number().optional().describe('how much later than that the read left, also because it waited for a connection'),
   startMs: z.number().describe('when the request was sent'),
   endMs: z.number().describe('when the response was complete, or the request failed'),
   ok: z.boolean().describe('whether the request succeeded'),
@@ -36,6 +38,7 @@ export const sampleSchema = z.object({
   quorumMs: z.number().nullable().describe('how long the write took to reach its quorum'),
   floorMs: z.number().nullable().describe('the shortest latency that the simulated delays allowed'),
   node: z.string().optional().describe('the node whose response was returned, in a load on a cluster of kvctl'),
+  asked: z.array(z.string()).readonly().optional().describe('all nodes that such a read asked; absent with a read quorum of 1'),
   isStale: z.boolean().optional().describe('whether a successful read of such a load was stale'),
   isUnjudged: z
     .literal(true)

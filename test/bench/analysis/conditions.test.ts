@@ -24,8 +24,11 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   rate: [null, '50'],
   stages: [null, 'from 0 to 10 within 2.00 s'],
   keys: ['10', '1000'],
+  used_keys: [null, '14'],
   value_bytes: ['16', '1000'],
   read_share: ['0.5', '0.501'],
+  read_after: [null, '100'],
+  min_version: ['false', 'true'],
   read_from: ['leader', 'n3'],
   read_quorum: ['1', '2'],
   warmup: ['0', '200'],
@@ -59,6 +62,16 @@ test.each(CONDITION_NAMES)('if two runs differ in %s, compare names exactly that
   expect(named).toEqual([CONDITIONS[name].noun]);
   expect(sweepCaption(changed.sweeps[0]!) === sweepCaption(usual.sweeps[0]!)).toBe(WITHOUT_CAPTION.includes(name));
   expect(compareConditions([runWith({ [name]: undefined })], [changed], ['quorum=1'])).toEqual([]);
+});
+
+test('rows that used different numbers of keys ran under the same conditions, and their caption has the range', () => {
+  const { result } = makeBenchRun({
+    quorums: [1, 2],
+    writes: 5,
+    override: ({ quorum }) => ({ conditions: { used_keys: `${10 + quorum}` } }),
+  });
+  expect(sweepCaption(result.sweeps[0]!)).toBe('on 11 to 12 keys');
+  expect(compareConditions([runWith({ used_keys: '11' })], [runWith({ used_keys: '12' })], ['quorum=1'])).toEqual([]);
 });
 
 test('a caption names the rows in which a follower was down', () => {

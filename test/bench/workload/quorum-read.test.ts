@@ -27,6 +27,13 @@ test('a read returns the newest version or a failure, and lasts until its slowes
   const from = (node: string, version: string | null, endMs: number, ok = true) =>
     ({ node, version, ok, startMs: endMs / 10, endMs }) as LoadResponse;
   const responses = [from('n2', null, 40), from('n3', '1.9', 10), from('n4', '1.10', 20), from('n5', null, 30)];
-  expect(combineResponses(responses)).toEqual({ node: 'n4', version: '1.10', ok: true, startMs: 1, endMs: 40 });
+  expect(combineResponses(responses)).toEqual({
+    asked: ['n2', 'n3', 'n4', 'n5'],
+    node: 'n4',
+    version: '1.10',
+    ok: true,
+    startMs: 1,
+    endMs: 40,
+  });
   expect(combineResponses([...responses, from('n6', null, 20, false)])).toMatchObject({ node: 'n6', ok: false, endMs: 40 });
 });

@@ -64,6 +64,7 @@ const CASES: readonly Case[] = [
   },
   { scenario: 'read-quorum', shorter: ['steps.reads.stale-reads.writes=60'] },
   { scenario: 'monotonic-reads', shorter: ['steps.reads.load.duration=2s'] },
+  { scenario: 'read-your-writes', shorter: [] },
   { scenario: 'anomalies', shorter: [] },
   { scenario: 'lost-writes', shorter: [] },
   { scenario: 'split-brain', shorter: [] },

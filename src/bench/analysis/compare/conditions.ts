@@ -78,8 +78,9 @@ function knownValues(runs: readonly Conditions[], name: ConditionName): string[]
 
 function valueText(conditions: Conditions, name: ConditionName): string {
   const value = conditions[name];
-  const { unit } = CONDITIONS[name];
+  const { unit, isMeasured } = CONDITIONS[name];
   if (value == null) return 'none';
+  if (isMeasured) return 'yes';
   // A rate or a concurrency that changes in stages has the word `CHANGING` instead of a number, and so gets no unit.
   if (unit === undefined || value === CHANGING) return value;
   return unit.startsWith('/') ? value + unit : `${value} ${unit}`;

@@ -9,11 +9,14 @@
  * Source: P. Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB 2012 (t-visibility).
  */
 
+import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { measured, type Sample } from '../../../store/client/sample.ts';
 import { wilson } from '../../stats/confidence-intervals.ts';
 import { mean } from '../../stats/statistics.ts';
 import type { StalePoint, StaleReads } from '../schemas/result-schema.ts';
+import { ReadJudge } from './staleness.ts';
 
 /** A result stores its read quorum only if it is above 1. */
 export function readQuorumOf({ read_quorum: readQuorum = 1 }: StaleReads): number {
@@ -32,6 +35,19 @@ export interface StaleRead {
   readonly sentMs: Ms;
   /** Null if the read failed. */
   readonly isStale: boolean | null;
+}
+
+/** Joins each read of the step with its write. No later write of the key can precede the read, so only this write can make it stale. */
+export function staleReadsOf(samples: readonly Sample[]): StaleRead[] {
+  const writes = new Map(measured(samples, 'put').map((write) => [write.index, write]));
+  return measured(samples, 'get').flatMap((read): StaleRead[] => {
+    const { key, version, endMs } = writes.get(read.index) as Sample;
+    if (version === null) return [];
+    const { node: follower = '', asked, afterMs = 0, lateMs = 0 } = read;
+    const judge = new ReadJudge([{ key, version: versionOf(version), acknowledgedMs: endMs }]);
+    const isStale = read.ok ? judge.judge(read).kind === 'stale' : null;
+    return [{ version, follower, ...(asked && { asked }), afterMs, sentMs: afterMs + lateMs, isStale }];
+  });
 }
 
 /**

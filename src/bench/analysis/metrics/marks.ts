@@ -41,6 +41,7 @@ const AFFECTED: Readonly<Record<Doubt, (metric: ShownMetric) => boolean>> = {
   recorded: isTimed,
   ramp_down: isRate,
   late_crash: ({ covers }) => covers === 'lost_writes',
+  late_reads: ({ countsStale }) => countsStale === true,
 };
 
 export function canChange(doubt: Doubt, metric: ShownMetric): boolean {

@@ -1,6 +1,8 @@
 /** The measurements from which metrics are read. Reports treat all of them alike. A field that is absent was not measured. */
+
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
+import { readsOwnWrites } from '../followers/late-reads.ts';
 import { type Load, lostIn } from '../loads.ts';
 import type { Caveat } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
@@ -11,8 +13,11 @@ import type { Bound } from './bound.ts';
 type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 type OfPhase = Pick<Phase, 'quorum' | 'unreplicated' | 'mean_ms' | 'ci95_ms' | 'median_ms' | 'p95_ms' | 'p99_ms' | 'lag'>;
 
-/** A caveat of a row, a load that mostly waited for its last responses, or a fault of the leader that came too late (last-write.ts). */
-export type Doubt = Caveat['code'] | 'ramp_down' | 'late_crash';
+/**
+ * A caveat of a row, a load that mostly waited for its last responses, a fault of the leader that came too late (last-write.ts), or reads of
+ * `read_after` that may have come too late (late-reads.ts).
+ */
+export type Doubt = Caveat['code'] | 'ramp_down' | 'late_crash' | 'late_reads';
 
 export interface Marks {
   readonly isUnreliable?: boolean | undefined;
@@ -33,7 +38,7 @@ export interface Measurement extends RequestCounts, Partial<OfPhase> {
   readonly requestsPerS?: number | null;
   /** For the metrics that only a whole row has. */
   readonly wholeRow?: (RowValues & Partial<Row>) | undefined;
-  readonly load?: Pick<Load, 'atLastAck' | 'settled'>;
+  readonly load?: Pick<Load, 'atLastAck' | 'settled'> & Partial<Pick<Load, 'rows'>>;
 }
 
 /** What the entry of a metric finds in one measurement. */
@@ -80,10 +85,12 @@ export function toMeasurement(
   };
 }
 
-export function doubtsOf(row: Pick<RowValues, 'caveats' | 'is_ramp_down' | 'late_crash'>): Doubt[] {
+export function doubtsOf(row: Pick<RowValues, 'caveats' | 'is_ramp_down' | 'late_crash' | 'reads'>): Doubt[] {
   const doubts: Doubt[] = row.caveats.map(({ code }) => code);
   if (row.is_ramp_down) doubts.push('ramp_down');
   if (row.late_crash !== undefined) doubts.push('late_crash');
+  // Whatever makes a time unreliable can also have moved such a read against its write.
+  if (readsOwnWrites(row) && (row.reads?.late || row.caveats.length > 0)) doubts.push('late_reads');
   return doubts;
 }
 

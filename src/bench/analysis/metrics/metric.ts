@@ -33,6 +33,8 @@ export interface Metric<Data = never> extends ThresholdTerm {
    * fail a run that meets `failed<5`, because `failed` covers `failed_writes`. The report suggests the first metric that covers a kind.
    */
   readonly covers?: FindingKind;
+  /** True if it is the number or the fraction of the stale reads of a load. */
+  readonly countsStale?: true;
   /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
   readonly whyPartial?: (scope: Scope) => string | null;
   /** Returns the node that has the value, if it is the worst of several nodes. */

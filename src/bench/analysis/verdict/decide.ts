@@ -69,6 +69,7 @@ export const CONSEQUENCES: Readonly<Record<FindingKind, Consequence>> = {
   dropped_requests: { verdict: 'inconclusive', acceptedBy: ['threshold'] },
   undecided: { verdict: 'inconclusive', acceptedBy: [] },
   missed_fault: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
+  late_reads: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
   unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['no_latency_threshold', 'limit', 'accept_inconclusive'] },
   unchecked: { verdict: 'ok', acceptedBy: [] },
 };
@@ -108,11 +109,17 @@ function isVoidedByMean(finding: Finding, threshold: JudgedThreshold, isScenario
 export function isVoidedBy(finding: Finding, threshold: JudgedThreshold, isScenario: boolean): boolean {
   if (finding.kind === 'unreliable_mean') return isVoidedByMean(finding, threshold, isScenario);
   if (!overlaps(threshold, finding)) return false;
+  if (finding.kind === 'late_reads') return limitsStaleReads(threshold);
   const { metrics, text } = threshold;
   // A fault that comes too late loses too few writes.
   if (finding.kind === 'missed_fault')
     return metrics.some((metric) => metric.covers === 'lost_writes' && canHaveHelped('lower', limitDirection(text, metric)));
   return isScenario && metrics.some(({ isLatency, omitsFailed }) => isLatency && finding.kind === `failed_${omitsFailed}`);
+}
+
+/** Returns true if more stale reads could miss the threshold. */
+export function limitsStaleReads({ text, metrics }: JudgedThreshold): boolean {
+  return metrics.some((metric) => metric.countsStale && canHaveHelped('lower', limitDirection(text, metric)));
 }
 
 /** Returns the metrics of the thresholds that apply to this place. */

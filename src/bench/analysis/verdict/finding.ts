@@ -23,6 +23,8 @@ export const FINDING_KINDS = [
   'undecided',
   /** A planned fault did not happen, or only after its load. */
   'missed_fault',
+  /** A limit on the stale reads of `read_after` is met, but these reads may have come too late. */
+  'late_reads',
   'unreliable_mean',
   /** The run shows less than its plan suggests. This is reported, and changes no verdict. */
   'unchecked',
@@ -54,7 +56,7 @@ export const findingSchema = z.object({
    * - `during`: the requests failed in a load with actions or a new leader, which has thresholds, but none on the latency of writes
    *   or, if reads failed, on the latency of reads
    * - `tolerance`: only a small fraction of the requests of a scenario's row failed
-   * - `accept_inconclusive`: the scenario accepts unreliable means, and faults that came too late
+   * - `accept_inconclusive`: the scenario accepts unreliable means, and faults or reads that came too late
    * - `limit`: the thresholds decide instead of the unreliable mean, because its cause cannot have helped to meet them
    */
   accepted_by: z

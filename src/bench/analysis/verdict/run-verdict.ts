@@ -23,6 +23,7 @@ import {
 } from './decide.ts';
 import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
 import { lateCrashFindings } from './late-crash-findings.ts';
+import { lateReadFindings } from './late-read-findings.ts';
 import { hasHelpfulCaveat, loadFindings } from './load-findings.ts';
 import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
 
@@ -53,6 +54,7 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
   const isDuplicateRemark = ({ kind, row, text }: Finding): boolean =>
     kind === 'unchecked' && ofLoads.some((each) => each.text === text && (each.step === row || each.row === row));
   const ofThresholds = run.expectations.flatMap((expectation) => thresholdFindings(expectation, run));
+  const policy = policyOf(run, accepted);
   const found = [
     ...endingFindings(ending),
     ...(run.chaos === null ? [] : chaosFindings(run.chaos)),
@@ -62,10 +64,10 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
     ...ofLoads,
     ...ofThresholds,
     ...lateCrashFindings(run),
+    ...run.loads.flatMap((load) => lateReadFindings(load, policy.thresholds)),
     ...uncomparedFindings(run, ofThresholds),
     ...recorded.filter((finding) => !isDuplicateRemark(finding)),
   ];
-  const policy = policyOf(run, accepted);
   const decision = decide(found, policy);
   const { verdict } = decision;
   const findings = [...decision.findings, ...omittedFailures(decision, policy)];

@@ -15,6 +15,8 @@ export interface SentWrite {
   /** The number of followers that it has waited for. */
   readonly quorum: number;
   readonly latencyMs: Ms;
+  /** The time that its own step gives the followers, because it reads the write that much later. */
+  readonly givenMs: Ms;
   /** The delays of the followers that could receive it. */
   readonly delays: ReadonlyMap<string, Distribution>;
 }
@@ -23,7 +25,7 @@ export interface SentWrite {
 export interface LaterStep {
   readonly title: string;
   readonly isFrozen: boolean;
-  /** How long the network has run since the write, without the time that its own step has given to the followers. */
+  /** How long the network has run since the write. */
   readonly ranMs: Ms;
   readonly canReceive: (follower: string) => boolean;
 }
@@ -31,7 +33,7 @@ export interface LaterStep {
 interface Follower {
   readonly id: string;
   readonly delay: Distribution;
-  /** True if it has no delay, or if the file has let the network run while the follower could receive the write. */
+  /** True if its delay is no longer than `givenMs`, or if the file has let the network run while the follower could receive the write. */
   hadTime: boolean;
   /** The last step at whose beginning it could still receive the write. */
   lastStep: LaterStep | null;
@@ -43,7 +45,12 @@ export class LastWrite {
 
   constructor(write: SentWrite) {
     this.#write = write;
-    this.#followers = [...write.delays].map(([id, delay]) => ({ id, delay, hadTime: quantileOf(delay, 1) === 0, lastStep: null }));
+    this.#followers = [...write.delays].map(([id, delay]) => ({
+      id,
+      delay,
+      hadTime: quantileOf(delay, 1) <= write.givenMs,
+      lastStep: null,
+    }));
   }
 
   /** True if no later crash can come too late for this write. */
@@ -63,7 +70,7 @@ export class LastWrite {
    * quorum 0 a timely crash loses at least the last write.
    */
   lateCrash(isSource: (follower: string) => boolean): LateCrash | undefined {
-    const { quorum, latencyMs } = this.#write;
+    const { quorum, latencyMs, givenMs } = this.#write;
     const sources = this.#followers.filter(({ id }) => isSource(id));
     const [nearest] = sources.toSorted((a, b) => quantileOf(a.delay, 0.5) - quantileOf(b.delay, 0.5));
     if (!nearest?.lastStep || sources.some(({ hadTime }) => hadTime)) return undefined;
@@ -73,7 +80,8 @@ export class LastWrite {
     if (faster.length < quorum) return undefined;
     const { title: fault, ranMs } = nearest.lastStep;
     // The shortest delay of `0-1000` is 0, so the median stands for the delay.
-    if (ranMs > MAX_RUNNING_FRACTION * quantileOf(nearest.delay, 0.5)) return { fault, cause: 'network_ran', ms: ranMs };
-    return quorum === 0 ? { fault, cause: 'slow_write', ms: latencyMs } : undefined;
+    if (ranMs - givenMs > MAX_RUNNING_FRACTION * quantileOf(nearest.delay, 0.5)) return { fault, cause: 'network_ran', ms: ranMs };
+    const mayHaveArrived = givenMs > 0 && sources.some(({ delay }) => quantileOf(delay, 0) <= givenMs);
+    return quorum === 0 && !mayHaveArrived ? { fault, cause: 'slow_write', ms: latencyMs } : undefined;
   }
 }

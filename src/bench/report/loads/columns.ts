@@ -61,7 +61,7 @@ const MAY_BE_DOWN = {
 } as const;
 
 const GAP = rowMetric('gap');
-const READ_PARAMETERS = ['read_share', 'read_from', 'read_quorum'] as const;
+const READ_PARAMETERS = ['read_share', 'read_after', 'min_version', 'read_from', 'read_quorum'] as const;
 const NOISE_MARK = '~';
 const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above by no more than noise`;
 

@@ -38,7 +38,7 @@ export function hasWrites({ rows }: LabelledLoad): boolean {
 }
 
 export function hasReads({ rows }: LabelledLoad): boolean {
-  return rows.some((row) => readShareOf(row) > 0);
+  return rows.some((row) => readShareOf(row) > 0 || row.conditions.read_after != null);
 }
 
 function readShareOf({ conditions }: Row): number {

@@ -18,7 +18,7 @@ import { beginningOf } from '../../analysis/event-times.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase, RunEvent } from '../../analysis/schemas/result-schema.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
-import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow } from '../sweep.ts';
+import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow, withoutUnit } from '../sweep.ts';
 import type { ColumnDefinition } from '../tables/table.ts';
 import { describeGathering, gatheringsOf } from './gathering.ts';
 
@@ -128,9 +128,10 @@ export function labelledConditions(loads: readonly LabelledLoad[]): ConditionNam
   return [...others, ...swept];
 }
 
-/** A swept value is shown as it was written. */
+/** A swept value is shown as it was written, except for the unit that the heading of its column has. */
 export function conditionIn(load: LabelledLoad, name: ConditionName): string | null | undefined {
-  return load.swept[name] ?? shownConditions(load)[name];
+  const swept = load.swept[name];
+  return swept == null ? shownConditions(load)[name] : withoutUnit(name as Parameter, swept);
 }
 
 type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'>;

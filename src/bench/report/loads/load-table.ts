@@ -16,8 +16,10 @@ import {
   pickConditions,
   sharedConditions,
 } from '../../analysis/conditions.ts';
+import { readsOwnWrites } from '../../analysis/followers/late-reads.ts';
 import { isDisturbed, type Run } from '../../analysis/loads.ts';
 import { canChange, isWriteLatency } from '../../analysis/metrics/marks.ts';
+import type { Doubt } from '../../analysis/metrics/measurement.ts';
 import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
 import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
@@ -182,7 +184,10 @@ function matrixSubject({ metric, heading }: LoadColumn): string {
 /** Explains the marks that these columns have, and no others. With `failures`, it also says why writes failed. */
 function notesOn(columns: readonly LoadColumn[], lines: readonly Line[], failures: boolean): string[] {
   const metrics = columns.flatMap(({ metric }) => metric ?? []);
-  const withShownCaveats = (row: Row): Row => withCaveatsWhere(row, ({ code }) => metrics.some((metric) => canChange(code, metric)));
+  const isMarked = (doubt: Doubt): boolean => metrics.some((metric) => canChange(doubt, metric));
+  // Any caveat marks the stale reads of `read_after`.
+  const withShownCaveats = (row: Row): Row =>
+    withCaveatsWhere(row, ({ code }) => isMarked(code) || (readsOwnWrites(row) && isMarked('late_reads')));
   const sweeps = sweepsOf(lines).map((sweep) => ({ ...sweep, results: sweep.results.map(withShownCaveats) }));
   const hasLatency = metrics.some(isWriteLatency);
   return [...sweepNotes(sweeps, { failures, rowLocks: hasLatency, countsRows: true }), ...(hasLatency ? meanNotes(lines) : [])];

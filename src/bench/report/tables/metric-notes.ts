@@ -7,12 +7,14 @@ import type { RowValues as Row } from '../../analysis/schemas/result-schema.ts';
 import { CAVEAT_MARK } from './table.ts';
 
 const LATE_CRASH = `${CAVEAT_MARK} The fault of the leader came late, so the count of lost writes may be too low: use longer delays.`;
+const LATE_READS = `${CAVEAT_MARK} Some reads left late, so too few may be stale: use an idle machine, a lower rate, or longer delays.`;
 const UNSEEN_LAG = 'A lag of ≥0 ms means that no poll saw a lag. A follower may have lagged between two polls.';
 const MAX_LISTED = 3;
 
 /** Returns the notes on the column of a metric. */
-export function metricNotes({ names: [name], heading, unit }: RowMetric, lines: readonly Measurement[]): string[] {
+export function metricNotes({ names: [name], heading, unit, countsStale }: RowMetric, lines: readonly Measurement[]): string[] {
   if (name === 'lost') return lines.some(({ doubts }) => doubts?.includes('late_crash')) ? [LATE_CRASH] : [];
+  if (countsStale) return lines.some(({ load }) => load?.rows?.some(({ reads }) => reads?.late)) ? [LATE_READS] : [];
   if (name === 'lag_max') return lines.some(({ lag }) => lag?.max_ms === 0 && lagBound(lag)) ? [UNSEEN_LAG] : [];
   return unit === 'per second'
     ? rampDownNotes(

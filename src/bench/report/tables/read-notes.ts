@@ -1,5 +1,7 @@
 /** Notes on loads whose design distorts the values of their reads. Each is one sentence: the reason, and what to change. */
+
 import { greatestLag } from '../../analysis/followers/lag.ts';
+import { readsOwnWrites } from '../../analysis/followers/late-reads.ts';
 import { foundFewValues } from '../../analysis/followers/staleness.ts';
 import { isDisturbed } from '../../analysis/loads.ts';
 import { followersOf, hasOnlyReads } from '../../analysis/rows/row-values.ts';
@@ -76,7 +78,9 @@ function ownWritesNote({ row, workload, option }: RowWithWorkload): string | nul
   return `Each client reads right after its own write, which raises the percentage of stale reads: set ${option('rate')}.`;
 }
 
+/** The reads of `read_after` have the same time after their writes in any load, so its design does not distort them. */
 function readsCanMissWrites(row: Row): boolean {
+  if (readsOwnWrites(row)) return false;
   return row.conditions.read_from !== AT_LEADER && row.successes > 0 && row.quorum < followersOf(row);
 }
 

@@ -4,6 +4,7 @@
  *
  * `step.during` has the planned actions.
  */
+
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -12,6 +13,7 @@ import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import { longestDelayMs, restartsNode } from '../../plan/follower-waits.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import { observeAwayNodes } from './away-nodes.ts';
+import { hasFault } from './follower-faults.ts';
 import { measureFollowers } from './follower-metrics.ts';
 import type { LagObserver } from './lag-observer.ts';
 import { lateActionFindings } from './late-actions.ts';
@@ -22,7 +24,7 @@ import { type LoadObservations, recordRow } from './record-row.ts';
 import { comparisonForStep, rowParity } from './row-parity.ts';
 import type { RowSettings } from './row-settings.ts';
 import { readStateAfter, type StateAfter, type StateBefore, withChanges } from './row-state.ts';
-import { hasFault, isBeyondModel, type StepContext } from './step-context.ts';
+import { isBeyondModel, type StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
 
 /** What the preparation of a row has left for its later stages. */

@@ -15,8 +15,9 @@ import { traitsOf } from '../../../traits/traits.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import { type Connect, MovingTarget } from '../../workload/connect.ts';
+import { hasFault } from './follower-faults.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
-import { hasFault, type StepContext } from './step-context.ts';
+import type { StepContext } from './step-context.ts';
 
 /** Interval of the polls for a new leader during a load without planned faults. It is long, so that the polls do not disturb the load. */
 const IDLE_WATCH_INTERVAL_MS: Ms = 500;

@@ -4,39 +4,37 @@
  */
 import { frozenMsBetween } from '../../../lib/delay-clock.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { traitsOf } from '../../../traits/traits.ts';
 import type { RunEvent } from '../../analysis/schemas/result-schema.ts';
 import type { LedgerEntry, StepTally } from '../../analysis/writes/entry.ts';
-import { LastWrite } from '../../analysis/writes/last-write.ts';
+import { LastWrite, type SentWrite } from '../../analysis/writes/last-write.ts';
 import type { Step } from '../../plan/plan.ts';
+import { canReceive, hasFault } from './follower-faults.ts';
 import { isFrozenIn, mayFreeze } from './network-freeze.ts';
 import type { AuditedRun } from './read-leader.ts';
-import { hasFault } from './step-context.ts';
 
 interface Watched {
   readonly write: LastWrite;
-  /** From this time on, a running network makes the crash late. */
-  readonly dueMs: Ms;
+  readonly acknowledgedMs: Ms;
 }
 
 export class CrashWatch {
   readonly #watched = new Map<StepTally, Watched>();
 
   /** Call it with the last write of a step so far. A fault of the leader during that step meets the writes as they are, and is never late. */
-  add(context: AuditedRun, { step, node, sentMs, acknowledgedMs }: LedgerEntry, quorum: number): void {
+  add(context: AuditedRun, { step, node, sentMs, acknowledgedMs }: LedgerEntry, facts: Pick<SentWrite, 'quorum' | 'givenMs'>): void {
     const { cluster, control } = context;
     if (!mayFreeze(context) || node !== cluster.leader.id || control.faults.unavailable.has(node)) return;
     const links = [...control.settings.current.links].filter(([id]) => id !== node && canReceive(context, id));
     const delays = new Map(links.map(([id, { delay }]) => [id, delay]));
-    this.#watched.set(step, { write: new LastWrite({ quorum, latencyMs: acknowledgedMs - sentMs, delays }), dueMs: acknowledgedMs });
+    this.#watched.set(step, { write: new LastWrite({ ...facts, latencyMs: acknowledgedMs - sentMs, delays }), acknowledgedMs });
   }
 
   /** Call it when the network is frozen or runs as the step needs it. */
   beforeStep(context: AuditedRun, step: Step): void {
     const nowMs = context.nowMs();
     const later = { title: step.title, isFrozen: isFrozenIn(context, step), canReceive: (id: string) => canReceive(context, id) };
-    for (const [tally, { write, dueMs }] of this.#watched) {
-      write.beforeStep({ ...later, ranMs: nowMs - dueMs - frozenMsBetween(context.recorder.freezes, dueMs, nowMs) });
+    for (const [tally, { write, acknowledgedMs }] of this.#watched) {
+      write.beforeStep({ ...later, ranMs: nowMs - acknowledgedMs - frozenMsBetween(context.recorder.freezes, acknowledgedMs, nowMs) });
       if (write.hadTime) this.#watched.delete(tally);
     }
   }
@@ -47,13 +45,4 @@ export class CrashWatch {
     if (isReplaced) for (const [tally, { write }] of this.#watched) tally.lateCrash = write.lateCrash(isSource);
     this.#watched.clear();
   }
-}
-
-/**
- * The connection of a paused follower keeps what the leader sends. The delays of a database are kept in its gateway, which goes on sending
- * while the leader is paused.
- */
-function canReceive({ cluster: { leader, store }, control: { faults, settings } }: AuditedRun, id: string): boolean {
-  const isSending = !faults.unavailable.has(leader.id) || (faults.isPaused(leader.id) && traitsOf(store).hasGateway);
-  return isSending && !settings.isCut(leader.id, id) && (faults.isPaused(id) || !faults.cannotFollow(id));
 }

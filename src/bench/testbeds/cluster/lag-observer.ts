@@ -3,12 +3,14 @@
  * beginning of the load until the replicas are compared. A load can be shorter than a delay, so a follower without a fault is followed
  * until it has the last write.
  */
+
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { knownLagMs } from '../../../store/api/lag.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { LagPoll } from '../../analysis/followers/proven-lag.ts';
-import { hasFault, type StepContext } from './step-context.ts';
+import { hasFault } from './follower-faults.ts';
+import type { StepContext } from './step-context.ts';
 
 /**
  * For a real database, each poll makes its gateway ask all servers. So that this does not slow the load, the interval between two polls is

@@ -18,13 +18,13 @@ import type { StepContext } from './step-context.ts';
 
 const STATUS_TIMEOUT_MS: Ms = 5_000;
 
-function readNodesOf(cluster: ExperimentCluster, { readFrom }: LoadOptions): NodeAddress[] {
+function readNodesOf(cluster: ExperimentCluster, { readFrom }: Pick<LoadOptions, 'readFrom'>): NodeAddress[] {
   const ids = readFrom === AT_LEADER ? [] : idsOf(cluster, readFrom);
   return cluster.nodes.filter(({ id }) => ids.includes(id));
 }
 
 /** Resolves the selector now, so that a later promotion does not change the nodes. */
-export function connectToReadNodes({ cluster, control }: StepContext, load: LoadOptions): Promise<Connect[]> {
+export function connectToReadNodes({ cluster, control }: StepContext, load: Pick<LoadOptions, 'readFrom'>): Promise<Connect[]> {
   const connectors = readNodesOf(cluster, load).map(async (node): Promise<Connect> => {
     const toNode = cluster.connector.forReads(node);
     const connect = (): LoadClient => Object.assign(toNode(), { node: node.id });

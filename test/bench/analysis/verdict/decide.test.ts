@@ -47,6 +47,7 @@ const EXIT_CODES: Readonly<Record<FindingKind, readonly [bench: number, withLimi
   dropped_requests: [5, 5, 5, 5],
   undecided: [5, 5, 5, 5],
   missed_fault: [5, 5, 5, 0],
+  late_reads: [5, 5, 5, 0],
   unreliable_mean: [5, 0, 0, 0],
   unchecked: [0, 0, 0, 0],
 };

@@ -8,15 +8,24 @@ interface Crash {
   readonly delays?: readonly string[];
   readonly quorum?: number;
   readonly ranMs?: number;
+  /** The `read_after` of the load. */
+  readonly givenMs?: number;
   /** The followers whose writes the new leader has. */
   readonly sources?: readonly string[];
   /** The network runs in `wait`. After `kill ID` or `partition ID`, that node sends and receives nothing. */
   readonly steps?: readonly string[];
 }
 
-function lateCrashOf({ delays = ['100', '100'], quorum = 0, ranMs = 0, sources = ['n2', 'n3'], steps = ['kill n1'] }: Crash): string {
+function lateCrashOf({
+  delays = ['100', '100'],
+  quorum = 0,
+  ranMs = 0,
+  givenMs = 0,
+  sources = ['n2', 'n3'],
+  steps = ['kill n1'],
+}: Crash): string {
   const byId = delays.map((text, index) => [`n${index + 2}`, (parseDistribution(text) as { value: Distribution }).value] as const);
-  const write = new LastWrite({ quorum, latencyMs: 2, delays: new Map(byId) });
+  const write = new LastWrite({ quorum, latencyMs: 2, givenMs, delays: new Map(byId) });
   const away = new Set<string>();
   for (const title of [...steps, 'promote']) {
     write.beforeStep({ title, isFrozen: title !== 'wait', ranMs, canReceive: (id) => !away.has('n1') && !away.has(id) });
@@ -37,6 +46,10 @@ test.each<[string, Crash, string]>([
   ['the nearest source decides', { delays: ['2000', '10'], ranMs: 2 }, LATE],
   ['a near follower that is no source does not', { delays: ['2000', '10'], ranMs: 2, sources: ['n2'] }, UNLESS_LOST],
   ['a source without a delay has every write', { delays: ['100', '0'], ranMs: 50 }, 'no mark'],
+  ['the time of `read_after` is no lateness', { givenMs: 50, ranMs: 60 }, UNLESS_LOST],
+  ['any further time is', { givenMs: 50, ranMs: 61 }, LATE],
+  ['a write may arrive within `read_after`', { delays: ['0-1000', '0-1000'], givenMs: 50, ranMs: 60 }, 'no mark'],
+  ['after the whole delay, no crash is late', { givenMs: 100, ranMs: 500 }, 'no mark'],
   ['a wait gives the followers time', { ranMs: 50, steps: ['wait', 'kill n1'] }, 'no mark'],
   ['also after the crash of another follower', { ranMs: 50, steps: ['kill n3', 'wait', 'kill n1'], sources: ['n2'] }, 'no mark'],
   ['but not after that of the leader', { ranMs: 50, steps: ['kill n1', 'wait'] }, LATE],
