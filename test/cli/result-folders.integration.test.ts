@@ -97,8 +97,8 @@ function filesOf(dir: string): Record<string, string> {
   return Object.fromEntries(files.map(({ name }) => [name, readFileSync(join(dir, name), 'utf8')]));
 }
 
-/** Checks that CSV has the values of JSON, and that each number in a row of the printed tables is one of them, rounded. */
-function expectSameFigures(printed: string, csv: string, spread: readonly Spread[]): void {
+/** Checks that CSV has the values of JSON, and that the cells of the first table of the Markdown follow from them. */
+function expectSameFigures(markdown: string, csv: string, spread: readonly Spread[]): void {
   const rows = spread.map(({ means_ms: _, ...row }) => row);
   const [header, ...lines] = csv.trimEnd().split('\n');
   expect(header).toMatch(/^row,mean_ms,ci95_ms,lowest_ms,highest_ms,inconclusive,/);
@@ -106,16 +106,22 @@ function expectSameFigures(printed: string, csv: string, spread: readonly Spread
   const unquoted = (text: string): string => text.replaceAll('"', '');
   expect(lines.map(unquoted)).toEqual(rows.map((row) => unquoted(Object.values(row).map(cellText).join())));
 
-  const tableRows = printed.split('\n').filter((line) => /^ *\d+ {2}/.test(line));
-  expect(tableRows.length, 'a row in the table of latencies, and one in that of the parity').toBe(2 * rows.length);
-  for (const line of tableRows) {
-    const [quorum, ...figures] = line.match(/\d+(\.\d+)?/g) ?? [];
-    const row = rows.find((each) => each.row === `quorum=${quorum}`)!;
-    const shares = [row.stale_share, row.stale_share_ci95_low, row.stale_share_ci95_high].map((share) => share && 100 * share);
-    const halfInterval = row.ci95_high_ms && row.ci95_high_ms - row.mean_ms!;
-    const values = [...Object.values(row), ...shares, halfInterval].filter((value) => typeof value === 'number');
-    const isExported = (figure: string): boolean => values.some((value) => value.toFixed(figure.split('.')[1]?.length ?? 0) === figure);
-    expect({ line, missing: figures.filter((figure) => !isExported(figure)) }).toEqual({ line, missing: [] });
+  const [headings = [], , ...tableRows] = (/^\|.*?\n\n/ms.exec(markdown)?.[0] ?? '')
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.slice(2, -2).split(' | '));
+  expect(tableRows).toHaveLength(rows.length);
+  for (const [index, row] of rows.entries()) {
+    const exported = {
+      ...{ mean: row.mean_ms, 'lowest run': row.lowest_ms, 'highest run': row.highest_ms, model: row.model_ms },
+      ...{ '95 % from': row.ci95_low_ms, '95 % to': row.ci95_high_ms, 'max lag': row.lag_max_ms, 'read mean': row.reads_avg_latency_ms },
+      ...{ failed: row.fails / row.runs, reads: row.reads_requests / row.runs, 'stale reads': row.stale_share && 100 * row.stale_share },
+    };
+    expect(headings).toContain('mean');
+    for (const [heading, value] of Object.entries(exported).filter(([each]) => headings.includes(each))) {
+      const [figure = ''] = /[\d.]+/.exec(tableRows[index]?.[headings.indexOf(heading)] ?? '') ?? [];
+      expect(value?.toFixed(figure.split('.')[1]?.length ?? 0) ?? '', heading).toBe(figure);
+    }
   }
 }
 
@@ -162,7 +168,7 @@ describe.each(Object.entries(KINDS))('the folder of %s', (_, { create, hasRun, h
     expect(spread.at(-1)).toMatchObject({ means_ms: means, mean_ms: mean });
     expect(compared.changes).toContainEqual(expect.objectContaining({ row: spread.at(-1)?.row, figure: 'mean', a: mean }));
 
-    const printed = await runHere(home, ['report', dir, '--wide']);
+    const printed = await runHere(home, ['report', dir, '-o', 'md']);
     for (const text of [printed.stdout, compare.stderr]) expect(text.includes('interrupted run is left out')).toBe(state === 'interrupted');
     expect(printed.stderr.includes('the report of the series was not written')).toBe(hasRun);
     if (hasRun) expect(filesOf(dir)).toEqual(filesBefore);
@@ -186,8 +192,10 @@ test('the failures, the reads and the lag that a series prints are in its CSV an
     });
     await writeRunFolder(join(dir, `${seed}`), makeBenchRun({ quorums: [1, 2], seed, readShare: 0.4, failShare: () => 0.17, override }));
   }
-  const printed = await succeed(home, 'report', dir, '--wide');
-  expect(printed).toMatch(/model +failed +max lag +reads +read mean +stale reads +its 95 % interval/);
+  const printed = await succeed(home, 'report', dir, '-o', 'md');
+  expect(printed).toMatch(/ failed .* model \| max lag \| reads \| read mean \| stale reads \| 95 % from \| 95 % to /);
+  // The runs have no reports of their own.
+  expect(readFileSync(join(dir, 'summary.md'), 'utf8')).toContain('Its folder 3 has no report.');
   const { spread } = JSON.parse(await succeed(home, 'report', dir, '--json'));
   expectSameFigures(printed, readFileSync(join(dir, 'summary.csv'), 'utf8'), spread);
   expect(readFileSync(join(dir, 'charts', 'reads_stale_share-vs-quorum.vl.json'), 'utf8')).toContain(

@@ -119,6 +119,7 @@ test('each option of `run` changes the plan that it prints', async () => {
     '--set': 'cluster.network.delay=7',
     '--target': 'compose',
     '--port': '23000',
+    '--runs': '3',
     '--seed': '99',
     '--initial-warmup': '0',
     '--wait-timeout': '9s',

@@ -37,7 +37,11 @@ export interface Load extends LoadFacts {
 }
 
 /** A result with its loads, in the order in which they ran. Only the result is stored. */
-export type Run<Result = RunResult> = Result & { readonly loads: readonly Load[] };
+export type Run<Result = RunResult> = Result & {
+  readonly loads: readonly Load[];
+  /** Present if it stands for a series (report/loads/series-run.ts). */
+  readonly runs?: readonly Run[];
+};
 
 type Recorded = Pick<RunResult, 'sweeps' | 'parity' | 'steps' | 'timelines'>;
 

@@ -4,13 +4,15 @@
  *
  * A *fragment* is a row that Ctrl-C has cut short. A read is *judged* if kvctl could decide whether it was stale.
  */
-import { type Interval, wilson } from '../stats/confidence-intervals.ts';
+
+import type { Interval } from '../stats/confidence-intervals.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import { equalConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
+import { fractionInterval } from './metrics/pool-values.ts';
 import { reliabilityOf } from './rows/caveats.ts';
 import { NO_PERCENTILES } from './rows/row-reliability.ts';
-import { isInterruptedRow } from './rows/row-values.ts';
+import { followersOf, isInterruptedRow } from './rows/row-values.ts';
 import { type BenchResult, INTERRUPTED, type ReadResult, type Row, type RunFacts, type RunResult } from './schemas/result-schema.ts';
 
 export interface PooledRuns {
@@ -101,36 +103,61 @@ function poolSweeps(results: readonly RunResult[]): BenchResult[] {
   const measured = results.flatMap(({ sweeps }) => sweeps).filter((sweep) => sweep.results.length > 0);
   return [...Map.groupBy(measured, ({ name }) => name).values()].map((runs) => {
     const rows = rowsIn({ sweeps: runs });
-    // `answer` is dropped, because it has the tradeoffs between the quorums as the first run alone has measured them.
-    const { answer: _, ...first } = runs[0] as BenchResult;
-    return { ...first, results: [...Map.groupBy(rows, ({ row }) => row).values()].map(poolRows) };
+    // The longest run has all values of a split load. `answer` is dropped, because it has the tradeoffs as one run alone has measured them.
+    const { answer: _, ...longest } = runs.reduce((a, b) => (b.results.length > a.results.length ? b : a));
+    return { ...longest, results: [...Map.groupBy(rows, ({ row }) => row).values()].map(poolRows) };
   });
 }
 
 /**
- * A pooled row has the rows of its `runs`, from which `readMetric` pools any metric. Its own fields serve the trend and the notes: the mean
- * of the runs' mean latencies with its interval, the sums of their requests, and all their caveats. The others are those of the first run.
+ * A pooled row has the rows of its `runs`, from which `readMetric` pools any metric. Its own fields serve the trend and the notes. Only
+ * its name and its place are those of one run. A field that is not pooled here is empty, so that no report can show one run as the series.
  */
 function poolRows(rows: readonly Row[]): Row & { readonly runs: readonly Row[] } {
-  // `batch_ci95_ms` is dropped, because it is an interval of the first run's mean, and not of the pooled mean.
-  const { batch_ci95_ms: _, ...first } = rows[0] as Row;
-  const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
+  const [{ row: name, value, delay, model_ms: modelMs, load, parity_at_last_ack: parity }] = rows as [Row];
+  const errorCodes = [...new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)))].sort();
   // The predicted latency is kept only if it comes from simulated delays, and is equal in all runs. On an existing database, each run
   // derives it from its own measurement.
-  const hasOneModel = rows.every((row) => row.model_ms === first.model_ms && row.conditions.delay !== undefined);
-  const lockWaits = rows.flatMap((row) => row.row_locks_ms ?? []);
+  const hasOneModel = rows.every((row) => row.model_ms === modelMs && row.conditions.delay !== undefined);
+  const meanOf = (read: (row: Row) => number | null | undefined): number | null => meanOrNull(rows.flatMap((row) => read(row) ?? []));
+  const overheadMs = meanOf((row) => row.overhead_ms?.mean);
+  const caveats = new Map(rows.flatMap((row) => row.caveats.map((caveat) => [JSON.stringify(caveat), caveat] as const)));
+  const unreachable = Math.max(...rows.map((row) => row.parity_at_last_ack.unreachable));
   return {
-    ...first,
+    ...{ row: name, value, delay, began_ms: 0, ended_ms: 0, runs: rows },
+    ...{ max_latency_ms: null, writes_per_s: 0, replication_ms: null, replication_samples: 0, replication_unacked: 0, settle_ms: null },
+    ...{ generator_busy: 0, leader_busy: null, thin: [] },
     ...poolWrites(rows),
-    ...reliabilityOf(rows.flatMap(({ caveats }) => caveats)),
-    ...(lockWaits.length > 0 && { row_locks_ms: mean(lockWaits) }),
-    late_crash: rows.find((row) => row.late_crash !== undefined)?.late_crash,
+    ...reliabilityOf([...caveats.keys()].sort().flatMap((key) => caveats.get(key) ?? [])),
+    ...(rows.some((row) => row.is_ramp_down) && { is_ramp_down: true }),
+    load: {
+      name: load.name,
+      has_actions: load.has_actions,
+      has_new_leader: rows.some((row) => row.load.has_new_leader),
+      ended_without_leader: rows.some((row) => row.load.ended_without_leader),
+    },
     conditions: equalConditions(rows),
-    model_ms: hasOneModel ? first.model_ms : null,
-    errors: Object.fromEntries([...errorCodes].map((code) => [code, sum(rows, ({ errors }) => errors?.[code])])),
+    quorum: Math.min(...rows.map(({ quorum }) => quorum)),
+    may_be_away: Math.min(...rows.map((row) => row.may_be_away)),
+    cut_off: Math.max(...rows.map((row) => row.cut_off ?? 0)),
+    parity_at_last_ack: {
+      match: 0,
+      lag: 0,
+      mismatch: 0,
+      missing: 0,
+      stale: 0,
+      unreachable,
+      unknown: followersOf({ parity_at_last_ack: parity }) - unreachable,
+    },
+    model_ms: hasOneModel ? modelMs : null,
+    floor_ms: meanOf((row) => row.floor_ms),
+    overhead_ms: overheadMs === null ? null : { mean: overheadMs, p99: meanOf((row) => row.overhead_ms?.p99) ?? overheadMs },
+    row_locks_ms: meanOf((row) => row.row_locks_ms) ?? undefined,
+    late_crash: rows.find((row) => row.late_crash !== undefined)?.late_crash,
+    errors: Object.fromEntries(errorCodes.map((code) => [code, sum(rows, ({ errors }) => errors?.[code])])),
+    dropped: sum(rows, ({ dropped }) => dropped),
     unreplicated: totalOf(rows, 'unreplicated'),
     reads: poolReads(rows),
-    runs: rows,
   };
 }
 
@@ -148,32 +175,9 @@ export function poolReads(rows: readonly Row[]): ReadResult | null {
 /** The upper end allows for the reads that could not be judged. */
 function staleIntervalOf(rows: readonly Row[]): Interval | null {
   const judged = rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : reads));
-  const atLeast = fractionInterval(judged, ({ stale = 0 }) => stale);
-  const atMost = fractionInterval(judged, ({ stale = 0, unjudged = 0 }) => stale + unjudged);
+  const atLeast = fractionInterval(judged.map(({ stale = 0, successes }) => ({ hits: stale, trials: successes })));
+  const atMost = fractionInterval(judged.map(({ stale = 0, unjudged = 0, successes }) => ({ hits: stale + unjudged, trials: successes })));
   return atLeast === null || atMost === null ? null : [atLeast[0], atMost[1]];
-}
-
-/**
- * Returns the 95 % interval of the fraction of the successful reads that `hitsIn` counts.
- *
- * Stale reads come in bursts, so the interval is computed from the differences between the runs. A few runs can agree by chance, which
- * would make it too narrow. It is therefore widened to cover Wilson's interval, which treats all reads as independent.
- */
-function fractionInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResult) => number): Interval | null {
-  const total = { hits: sum(runs, hitsIn), trials: sum(runs, ({ successes }) => successes) };
-  const fraction = total.hits / total.trials;
-  const trialsPerRun = total.trials / runs.length;
-  // Each run contributes the overall fraction, shifted by how many more hits it has than that fraction predicts for its reads.
-  const fractionPerRun = runs.map((reads) => {
-    const excessHits = hitsIn(reads) - fraction * reads.successes;
-    return fraction + excessHits / trialsPerRun;
-  });
-  const ofRuns = meanInterval95(fractionPerRun);
-  if (ofRuns === null) return null;
-  const ofReads = wilson(total);
-  const low = Math.min(ofRuns[0], ofReads[0]);
-  const high = Math.max(ofRuns[1], ofReads[1]);
-  return [Math.max(0, low), Math.min(1, high)];
 }
 
 type Requests = Pick<ReadResult, 'requests' | 'successes' | 'fails' | 'avg_latency_ms'>;
@@ -183,18 +187,21 @@ function poolWrites(all: readonly Requests[]): ReadResult & Pick<Row, 'ci95_ms'>
 }
 
 function poolRequests(all: readonly Requests[]): ReadResult {
-  const means = meansOf(all);
   return {
     requests: sum(all, ({ requests }) => requests),
     successes: sum(all, ({ successes }) => successes),
     fails: sum(all, ({ fails }) => fails),
-    avg_latency_ms: means.length === 0 ? null : mean(means),
+    avg_latency_ms: meanOrNull(meansOf(all)),
     ...NO_PERCENTILES,
   };
 }
 
 function meansOf(all: readonly Pick<Requests, 'avg_latency_ms'>[]): number[] {
   return all.flatMap((each) => each.avg_latency_ms ?? []);
+}
+
+function meanOrNull(numbers: readonly number[]): number | null {
+  return numbers.length === 0 ? null : mean(numbers);
 }
 
 function sum<Item>(items: readonly Item[], countIn: (item: Item) => number | undefined): number {

@@ -186,8 +186,12 @@ export function describePlan(plan: ClusterExperiment, runs = 1): string[] {
     describeWarmUp(plan, runs),
     ...(first === undefined ? [] : [`load      per quorum ${describeLoad(first.load)}`]),
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
-    `expected  about ${formatEstimate(runs * plan.expectedMs)}${runs === 1 ? '' : ` for ${runs} runs, each with other delays`}`,
+    describeExpectedTime(plan, runs),
   ];
+}
+
+export function describeExpectedTime({ expectedMs }: ClusterExperiment, runs: number): string {
+  return `expected  about ${formatEstimate(runs * expectedMs)}${runs === 1 ? '' : ` for ${runs} runs, each with other delays`}`;
 }
 
 interface DurabilityOptions {

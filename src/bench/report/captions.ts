@@ -18,7 +18,7 @@ import {
   shownConditions,
 } from '../analysis/conditions.ts';
 import type { BenchResult } from '../analysis/schemas/result-schema.ts';
-import { nameRows, rowsInAxisOrder } from './sweep.ts';
+import { nameRows, rowsInAxisOrder, seriesOf } from './sweep.ts';
 import type { ColumnDefinition } from './tables/table.ts';
 
 /** Returns the small print of a sweep's charts. What was swept is left out, because the axis shows it. */
@@ -68,13 +68,7 @@ export function groupByDifferingConditions<Item extends Conditioned>(
   return groups;
 }
 
-/** Returns a title like `Latency: 3 s per row, on 10 keys`, with the conditions of the load that all rows share. */
-export function titleWithWorkload(subject: string, sweeps: readonly BenchResult[]): string {
-  const shared = sharedConditions(sweeps.flatMap(({ results }) => results));
-  const ofLoad = pickConditions(shared, (name) => CONDITIONS[name].of === 'load');
-  return titleWithConditions(subject, ofLoad, sweeps);
-}
-
+/** Returns a title like `Latency: 3 s per row, on 10 keys`. */
 export function titleWithConditions(subject: string, conditions: Conditions, sweeps: readonly BenchResult[]): string {
   return titled(subject, describeWithAmount(conditions, sweeps));
 }
@@ -124,7 +118,7 @@ export const AMOUNTS: readonly ConditionName[] = ['writes', 'writes_per_client',
  * quorum`, `per row` or `per load`.
  */
 function describeWithAmount(conditions: Conditions, sweeps: readonly BenchResult[]): string[] {
-  const phrases = describeConditions(conditions);
+  const phrases = [...describeConditions(conditions), ...(seriesOf(sweeps[0])?.caption ?? [])];
   const [firstSweep] = sweeps;
   const hasAmount = AMOUNTS.some((name) => conditions[name]);
   if (firstSweep === undefined || !hasAmount) return phrases;

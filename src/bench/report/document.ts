@@ -51,6 +51,8 @@ export interface TonedLine {
   /** What the web page shows of a verdict whose `text` also says what to add to the scenario file. */
   readonly onPage?: string;
   readonly tone?: 'good' | 'bad' | 'doubtful';
+  /** In a list, the relative URL to which a page links the line. */
+  readonly href?: string;
 }
 
 export interface ReportPart {

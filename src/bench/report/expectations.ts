@@ -14,26 +14,47 @@ import { isResponse, statedExpectations } from '../analysis/verdict/step-checks.
 import type { Block, TonedLine } from './document.ts';
 import { gotText } from './got.ts';
 
+/** A line of a series names at most this many values that are no numbers. */
+const MAX_WORDS = 2;
+
 /** Returns the expectations that are not met. After Ctrl-C, one without a value belongs to a step that did not run. */
 export function missedExpectations({ expectations, verdict }: RunResult): ExpectationResult[] {
   return expectations.filter(({ is_met: isMet, got }) => !isMet && (got !== null || verdict !== 'interrupted'));
 }
 
-/** Returns one line for each threshold that is met, one for each row that misses one, and one for all responses that are as expected. */
-export function expectationBlocks(run: Run): Block[] {
-  const missed = missedExpectations(run);
-  const outcomes = distinct(run.expectations).filter((each) => each.is_met || missed.includes(each));
-  const responses = outcomes.filter((each) => isResponse(each, run));
-  const metResponses = responses.filter(({ is_met: isMet }) => isMet).length;
-  const thresholds = byThreshold(outcomes.filter((each) => !responses.includes(each)));
+/** The outcomes of one threshold in one row or step: one for each run that has judged it. */
+type Outcomes = readonly [Judged, ...Judged[]];
+
+interface Judged {
+  readonly outcome: ExpectationResult;
+  readonly run: Run;
+}
+
+/**
+ * Returns one line for each threshold that is met, one for each row that misses one, and one for all responses that are as expected. In
+ * a series, a row meets a threshold only if it does so in every run.
+ */
+export function expectationBlocks(...runs: readonly Run[]): Block[] {
+  const judged = runs.flatMap((run) => {
+    const missed = new Set(missedExpectations(run));
+    return distinct(run.expectations).flatMap((outcome) => (outcome.is_met || missed.has(outcome) ? { outcome, run } : []));
+  });
+  const subjects = [
+    ...Map.groupBy(judged, ({ outcome }) => JSON.stringify([outcome.step, keyOf(outcome)])).values(),
+  ] as unknown as Outcomes[];
+  const { responses = [], others = [] } = Object.groupBy(subjects, ([{ outcome, run }]) =>
+    isResponse(outcome, run) ? 'responses' : 'others',
+  );
+  const thresholds = [...Map.groupBy(others, ([{ outcome }]) => keyOf(outcome)).values()];
+  const metResponses = responses.filter(isMet).length;
   const lines: TonedLine[] = [
-    ...thresholds.flatMap((ofThreshold) => [...metLines(ofThreshold, run), ...missedLines(ofThreshold, run)]),
+    ...thresholds.flatMap((ofThreshold) => [...metLines(ofThreshold, runs.length), ...missedLines(ofThreshold, runs.length)]),
     ...(metResponses === 0 ? [] : [{ text: `✓ ${count(metResponses, 'step')} got the expected response`, tone: 'good' } as const]),
-    ...missedLines(responses, run),
+    ...missedLines(responses, runs.length),
     // The kind `run` is a scenario. A metric's `needs` says what a scenario must do to measure it.
-    ...(run.kind === 'run' ? needsLines(missed, run) : []),
+    ...needsLines(judged.filter(({ outcome, run }) => !outcome.is_met && run.kind === 'run')),
   ];
-  const title = statedExpectations(run).length === 0 ? 'Checks of the steps' : 'Expectations';
+  const title = runs.some((run) => statedExpectations(run).length > 0) ? 'Expectations' : 'Checks of the steps';
   return lines.length === 0 ? [] : [{ kind: 'list', title, lines, isClosing: true }];
 }
 
@@ -56,45 +77,73 @@ function byThreshold(outcomes: readonly ExpectationResult[]): ExpectationResult[
   return [...Map.groupBy(outcomes, keyOf).values()];
 }
 
-/** Several keys of `expect` can give one row the same threshold. */
+/** Several keys of `expect` can give one row the same threshold. A miss counts, because a step may check the threshold itself. */
 function distinct(outcomes: readonly ExpectationResult[]): ExpectationResult[] {
-  const groups = Map.groupBy(outcomes, (each) => JSON.stringify([each.step, keyOf(each), each.is_met]));
-  return [...groups.values()].flatMap((same) => same.slice(0, 1));
+  const groups = Map.groupBy(outcomes, (each) => JSON.stringify([each.step, keyOf(each)]));
+  return [...groups.values()].flatMap((same) => same.find((each) => !each.is_met) ?? same.slice(0, 1));
 }
 
-function metLines(ofThreshold: readonly ExpectationResult[], run: Run): TonedLine[] {
-  const met = ofThreshold.filter(({ is_met: isMet }) => isMet);
-  return [...Map.groupBy(met, (each) => provesNothing(each, run))].map(([isVoid, outcomes]) => {
-    const [first] = outcomes as [ExpectationResult];
-    const text = `${first.threshold} (${outcomes.length === 1 ? withSubject(first, gotText(first, run)) : countSubjects(outcomes, run)})`;
-    return isVoid ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✓ ${text}`, tone: 'good' };
+function isMet(outcomes: Outcomes): boolean {
+  return outcomes.every(({ outcome }) => outcome.is_met);
+}
+
+/** @param size the number of runs */
+function metLines(ofThreshold: readonly Outcomes[], size: number): TonedLine[] {
+  const isVoid = ({ outcome, run }: Judged): boolean => provesNothing(outcome, run);
+  return [...Map.groupBy(ofThreshold.filter(isMet), (outcomes) => outcomes.some(isVoid))].map(([areVoid, subjects]) => {
+    const [first] = subjects as [Outcomes];
+    const [{ outcome, run }] = first;
+    const where = subjects.length === 1 ? withSubject(outcome, `got ${rangeOf(first, gotText)}`) : countSubjects(subjects, run);
+    if (!areVoid) return { text: `✓ ${outcome.threshold} (${where})`, tone: 'good' };
+    const voidRuns = new Set(subjects.flat().flatMap((each) => (isVoid(each) ? each.run : []))).size;
+    return {
+      text: `? ${outcome.threshold} (${where}${size === 1 ? '' : `, inconclusive in ${voidRuns} of ${size} runs`})`,
+      tone: 'doubtful',
+    };
   });
 }
 
-function missedLines(outcomes: readonly ExpectationResult[], run: Run): TonedLine[] {
-  return outcomes
-    .filter(({ is_met: isMet }) => !isMet)
-    .map((missed) => {
-      const node = worstNodeOf(missed, run);
-      const got = explainGot(missed, run, gotText(missed, run) + (node === undefined ? '' : ` at ${node}`));
-      const text = `${missed.threshold} (${withSubject(missed, got)})`;
-      return missed.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' };
-    });
+function missedLines(subjects: readonly Outcomes[], size: number): TonedLine[] {
+  return subjects.flatMap((outcomes) => {
+    const missed = outcomes.filter(({ outcome }) => !outcome.is_met);
+    const [first] = missed;
+    if (first === undefined) return [];
+    const inRuns = size === 1 ? '' : `missed in ${missed.length} of ${count(outcomes.length, 'run')}, `;
+    const text = `${first.outcome.threshold} (${withSubject(first.outcome, `${inRuns}got ${rangeOf(missed, explainMiss)}`)})`;
+    return missed.every(({ outcome }) => outcome.is_inconclusive)
+      ? { text: `? ${text}`, tone: 'doubtful' }
+      : { text: `✗ ${text}`, tone: 'bad' };
+  });
 }
 
-function withSubject({ step }: ExpectationResult, got: string): string {
-  return step === WHOLE_RUN ? `got ${got}` : `${step}: got ${got}`;
+function explainMiss(missed: ExpectationResult, run: Run): string {
+  const node = worstNodeOf(missed, run);
+  return explainGot(missed, run, gotText(missed, run) + (node === undefined ? '' : ` at ${node}`));
 }
 
-function countSubjects(outcomes: readonly ExpectationResult[], { steps }: RunResult): string {
+/** Words the lowest and the highest number of the runs, and each other value, such as a word. */
+function rangeOf(outcomes: readonly Judged[], textOf: (outcome: ExpectationResult, run: Run) => string): string {
+  const { numbers = [], others = [] } = Object.groupBy(outcomes, ({ outcome }) => (typeof outcome.got === 'number' ? 'numbers' : 'others'));
+  const textsOf = (some: readonly Judged[]): string[] => [...new Set(some.map(({ outcome, run }) => textOf(outcome, run)))];
+  const ascending = numbers.toSorted((a, b) => Number(a.outcome.got) - Number(b.outcome.got));
+  const range = textsOf([...ascending.slice(0, 1), ...ascending.slice(-1)]).join(' to ');
+  const words = textsOf(others).sort();
+  return [...(range === '' ? [] : [range]), ...words.slice(0, MAX_WORDS), ...(words.length > MAX_WORDS ? ['others'] : [])].join(' or ');
+}
+
+function withSubject({ step }: ExpectationResult, text: string): string {
+  return step === WHOLE_RUN ? text : `${step}: ${text}`;
+}
+
+function countSubjects(subjects: readonly Outcomes[], { steps }: RunResult): string {
   // A step of the kind `measure` is a row.
   const isSingleStep = (name: string): boolean => steps.some(({ step, kind }) => step === name && kind !== 'measure');
-  const byNoun = Map.groupBy(outcomes, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
+  const byNoun = Map.groupBy(subjects, ([{ outcome }]) => (isSingleStep(outcome.step) ? 'step' : 'row'));
   return [...byNoun].map(([noun, { length }]) => count(length, noun)).join(' and ');
 }
 
-function needsLines(missed: readonly ExpectationResult[], run: Run): TonedLine[] {
-  const metrics = new Set(missed.flatMap((expectation) => unmeasuredMetrics(expectation, run)));
+function needsLines(missed: readonly Judged[]): TonedLine[] {
+  const metrics = new Set(missed.flatMap(({ outcome, run }) => unmeasuredMetrics(outcome, run)));
   return [...metrics].flatMap(({ names, needs }) =>
     needs === undefined ? [] : { text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' },
   );

@@ -8,7 +8,7 @@
 import { toCsv } from '../../lib/csv.ts';
 import { chartsOf, type ReportDocument } from './document.ts';
 import { requestRows, runRows } from './exports/csv.ts';
-import { seriesRows, seriesSpread } from './exports/series-rows.ts';
+import { seriesColumns, seriesRows, seriesSpread } from './exports/series-rows.ts';
 import { downloadLink, type Pictures } from './formats/html.ts';
 import { reportMarkdown } from './formats/markdown.ts';
 import { reportPage } from './formats/page.ts';
@@ -50,7 +50,10 @@ export function seriesFiles(
     'The raw data are in the folders of the runs.',
   );
   return [
-    { file: 'summary.csv', text: toCsv(seriesRows(pooled), { isForSpreadsheets: true }) },
+    {
+      file: 'summary.csv',
+      text: toCsv(seriesRows(pooled), { isForSpreadsheets: true, columns: pooled.rows.length === 0 ? seriesColumns() : undefined }),
+    },
     { file: 'summary.md', text: reportMarkdown(document, isWide) },
     ...chartFiles(document, pictures),
     { file: REPORT_FILE, text: reportPage(document, pictures, data) },

@@ -20,6 +20,11 @@ export function decimalsFor(largest: number): number {
   return largest >= 0.9995 ? 2 : 3;
 }
 
+/** Formats a count. The mean count of a series has a decimal, and below 1 two significant digits, so that it never appears as 0. */
+export function countText(value: number): string {
+  return `${Number(value < 1 ? value.toPrecision(2) : value.toFixed(1))}`;
+}
+
 export { formatMs as ms };
 
 /** Formats a latency for a table. It has the same digits as in a plot and in `latencyText`, whatever else its column contains. */

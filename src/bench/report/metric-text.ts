@@ -4,7 +4,7 @@ import { withBound } from '../analysis/metrics/bound.ts';
 import type { Marks, Measurement, MetricValue } from '../analysis/metrics/measurement.ts';
 import type { ShownMetric } from '../analysis/metrics/metric.ts';
 import { type RowMetric, readMetric } from '../analysis/metrics/row-metric.ts';
-import { latencyText, ms, numberText } from './format.ts';
+import { countText, latencyText, ms, numberText } from './format.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_MARK } from './tables/table.ts';
 
 /** `percent` would round a smaller fraction to 0, and so hide that 1 of 10,000 reads was stale. */
@@ -27,7 +27,8 @@ export function withMarks(text: string, marks: Marks): string {
 }
 
 function unmarkedText({ unit, isLatency }: ShownMetric, { value, bound }: MetricValue): string {
-  if (typeof value === 'string' || unit === 'count') return `${value}`;
+  if (typeof value === 'string') return value;
+  if (unit === 'count') return countText(value);
   if (unit === 'ms') return isLatency ? latencyText(value) : ms(value);
   if (unit === 'per second') return `${numberText(value)}/s`;
   if (value === 0 || value >= SMALLEST_SHOWN_FRACTION) return percent(value);

@@ -11,7 +11,7 @@ import { toMeasurement } from '../analysis/metrics/measurement.ts';
 import { latencyNoiseMs, SAME_MODEL } from '../analysis/metrics/noise.ts';
 import { followersOf } from '../analysis/rows/row-values.ts';
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
-import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
+import { nameRows, rowsInAxisOrder, type SweptRow, seriesOf } from './sweep.ts';
 
 /** A row in which at least one write succeeded. */
 export type MeasuredRow = SweptRow & { readonly avg_latency_ms: number };
@@ -73,6 +73,8 @@ export function analyseSweep(result: BenchResult): SweepFacts {
   const trend = quorumTrend(measured);
   // The trend comes from all measured rows. If it changes without the unreliable ones, it rests on them.
   const dependsOnUnreliableRow = quorumTrend(compared) !== trend;
+  const series = seriesOf(result);
+  const shownTrend = trend === 'undecided' && series !== undefined ? commonTrend(series.runs, result) : trend;
   return {
     ...changeAcross(measured),
     result,
@@ -83,9 +85,17 @@ export function analyseSweep(result: BenchResult): SweepFacts {
     compared,
     isUnreliable: dependsOnUnreliableRow || compared.some((row) => row.verdict !== 'ok'),
     name: (named) => nameRows(parameter, named),
-    trend,
-    exception: findException(trend, compared),
+    trend: shownTrend,
+    exception: findException(shownTrend, compared),
+    ...(series && { isSeries: true }),
   };
+}
+
+/** The interval of two or three runs is very wide, so their trend is often undecided. It holds nevertheless if each complete run shows it. */
+function commonTrend(runs: readonly BenchResult[], { results }: BenchResult): Trend {
+  const complete = runs.filter((run) => run.results.length === results.length);
+  const [trend = 'undecided', ...others] = new Set(complete.map((run) => analyseSweep(run).trend));
+  return others.length === 0 ? trend : 'undecided';
 }
 
 type LatencyChange = Pick<SweepFacts, 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;

@@ -22,6 +22,23 @@ export type SweptRow = Row & {
   readonly x: number | string;
 };
 
+/** What a sweep of a series knows besides its pooled rows. */
+interface SeriesFacts {
+  /** The same sweep in each run that has it. */
+  readonly runs: readonly BenchResult[];
+  /** The number of runs that have measured anything. */
+  readonly size: number;
+  /** What every caption adds, like `5 runs from seed 10`. */
+  readonly caption: readonly string[];
+}
+
+export type PooledSweep = BenchResult & { readonly series?: SeriesFacts };
+
+/** Returns undefined for the sweep of a single run. */
+export function seriesOf(sweep: PooledSweep | undefined): SeriesFacts | undefined {
+  return sweep?.series;
+}
+
 interface ParameterWords {
   readonly noun: string;
   readonly unit?: string;

@@ -43,7 +43,7 @@ function reasonWithRemarks(result: RunResult): string {
 }
 
 /** Returns what the verdict `ok` adds if no write was lost. The number of lost writes is in the headline. */
-function lossClause(result: RunResult): string {
+export function lossClause(result: RunResult): string {
   const { lost_writes: total } = result;
   if (hasLateCrash(result)) return '';
   // `is_undisturbed` says that the leader was not killed, restarted or replaced after a write, so that no write was at risk.

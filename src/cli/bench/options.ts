@@ -12,6 +12,7 @@ import { BUILTIN_STORES } from '../../store/api/store.ts';
 import { ENGINE_CHOICES, parseEngines } from '../options/engine.ts';
 import { expectOption, parseRowLimit, type RowLimit } from '../options/fail-on.ts';
 import { duration, integer, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
+import { runsOption } from '../options/runs.ts';
 import { initialWarmUpOption } from '../options/warm-up.ts';
 
 export interface BenchOptions {
@@ -81,7 +82,6 @@ export const CLUSTER_OPTIONS: readonly BenchOption[] = ['followers', 'delay', 'p
 export const DEFAULT_TRIALS = 20;
 /** Each trial takes about a second. */
 const MAX_TRIALS = 10_000;
-const MAX_RUNS = 100;
 /**
  * Half of the default delays, to save time. They are still long compared with a round trip, so that few records leave the leader
  * besides those that the quorum waits for.
@@ -119,7 +119,7 @@ export function addBenchOptions(command: Command): void {
     .option('--read-quorum <n>', 'how many of these nodes each read asks, for example 2', integer(1), LAB_LOAD.readQuorum)
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
-    .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
+    .addOption(runsOption('benchmark'))
     .addOption(expectOption('exit with 99 unless every row meets this, for example "p(95) < 2000" in ms (repeatable)', parseRowLimit))
     .addOption(
       repeatable(

@@ -79,8 +79,9 @@ async function redrawSeries({ out }: Context, series: SavedResult, target: RunDi
   const outcomes = results.map((result) => ({ result, exitCode: 0 }));
   const { verdict, reason } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, missingNumber, error: null });
   const input = { pooled: poolRuns(results), plannedRuns, verdict, reason, startedAt, environment, command };
-  const report = await reportSeries(out, target, input);
-  out.result(showSeries(out, { input, runFolders: runs.map(({ dir }) => dir), report }));
+  const view = { input, runFolders: runs.map(({ dir }) => dir) };
+  const report = await reportSeries(out, target, view);
+  out.result(showSeries(out, { ...view, report }));
   return report?.folder ?? null;
 }
 

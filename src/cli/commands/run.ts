@@ -12,8 +12,10 @@ import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { asNewRun } from '../experiment/new-run.ts';
+import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
 import { duration, examples, integer, path, repeatable } from '../options/parsers.ts';
+import { runsOption } from '../options/runs.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
 import { afterwards, announceScenario, describeScenario, planDocument } from '../views/plan.ts';
 
@@ -22,6 +24,7 @@ interface RunOptions {
   readonly target?: 'local' | 'compose';
   readonly port?: number;
   readonly seed?: number;
+  readonly runs?: number;
   readonly initialWarmup?: number;
   readonly dryRun?: boolean;
   readonly out?: string;
@@ -44,6 +47,7 @@ export function describe(command: Command): void {
     .addOption(new Option('--target <target>', 'where the cluster runs, instead of the file’s').choices(['local', 'compose']))
     .option('--port <port>', 'port of n1; the others follow (default: the next free ones)', integer(0))
     .option('--seed <n>', 'seed of keys and delays, instead of the file’s', integer(0))
+    .addOption(runsOption('scenario'))
     .addOption(initialWarmUpOption())
     .option('--dry-run', 'print the plan and do nothing')
     .option(
@@ -80,16 +84,17 @@ async function runScenario(context: Context, options: RunOptions, nameOrPath: st
   const plan = withInitialWarmUp(markChanged(planOf(file, options), options.set), options.initialWarmup);
   for (const warning of [...file.warnings, ...(plan.warnings ?? [])]) out.warn(inFile(file.file, warning));
   for (const warning of [...requestLimitWarnings(plan), ...connectionLimitWarnings(plan)]) out.warn(warning);
-  const { waitTimeout, out: folder, report, open } = options;
+  const { waitTimeout, out: folder, report, open, runs = 1 } = options;
   if (open && report === false) out.warn('--open is ignored, because --no-report makes no report');
   const openReport = open && report !== false;
   const how = { waitTimeout, out: folder, report, openReport };
   if (options.dryRun) {
-    const lines = [...describeScenario(plan, file.scenario), ...afterwards(how)];
-    out.result({ table: () => lines.join('\n'), json: planDocument(plan), rows: planDocument(plan).steps });
+    const lines = [...describeScenario(plan, file.scenario, runs), ...afterwards(how)];
+    out.result({ table: () => lines.join('\n'), json: planDocument(plan, runs), rows: planDocument(plan).steps });
     return EXIT.ok;
   }
-  return runAndPrint(context, { plan, description: announceScenario(plan), ...how });
+  const experiment = { plan, description: announceScenario(plan, runs), ...how };
+  return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
 }
 
 /** Throws `invalid_scenario`. */

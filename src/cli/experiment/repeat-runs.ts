@@ -9,6 +9,7 @@ import { join, resolve } from 'node:path';
 import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { hasMeasurements } from '../../bench/analysis/verdict/run-verdict.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
+import type { ExperimentPlan } from '../../bench/plan/plan.ts';
 import { afterEarlierRun } from '../../bench/plan/warm-up.ts';
 import { withVerdict } from '../../bench/report/verdict.ts';
 import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';
@@ -40,7 +41,8 @@ export async function runRepeatedly(context: Context, options: ExperimentOptions
       const plan = runs.some(({ result }) => hasMeasurements(result)) ? afterEarlierRun(options.plan) : options.plan;
       const measured = await measureRun(context, { ...options, plan }, run, times);
       runs.push(measured);
-      for (const warning of runWarnings(measured.result)) out.warn(`run ${run}: ${warning}`);
+      // The result has the same facts, so warnings are only for a result that is redirected or in another format.
+      if (out.format !== 'table' || !out.isTty) for (const warning of runWarnings(measured.result)) out.warn(`run ${run}: ${warning}`);
       if (measured.error !== null) out.warn(`run ${run}: ${measured.error.message}`);
     } catch (error) {
       // What was measured before is shown anyway.
@@ -69,7 +71,7 @@ export async function runRepeatedly(context: Context, options: ExperimentOptions
 /** Carries out one run of the series, with one line of progress. */
 function measureRun(context: Context, options: ExperimentOptions, run: number, times: number): Promise<FinishedRun> {
   const { out } = context;
-  const plan = { ...options.plan, seed: seedOfRun(options.plan.seed, run) };
+  const plan = withSeed(options.plan, seedOfRun(options.plan.seed, run));
   const folder = options.out === undefined ? undefined : join(options.out, `${run}`);
   const experiment = { ...options, plan, description: [], out: folder, runsOfSeries: times };
   const title = `run ${run} of ${times}`;
@@ -84,20 +86,27 @@ function measureRun(context: Context, options: ExperimentOptions, run: number, t
 /** The runs are stored already, so a failure is only a warning. */
 async function tryWriteReport(
   { out }: Context,
-  { plan, out: given }: ExperimentOptions,
-  { input, runFolders }: Omit<SeriesView, 'report'>,
+  { plan, out: given, report: isWanted = true }: ExperimentOptions,
+  series: Omit<SeriesView, 'report'>,
 ): Promise<SeriesView['report']> {
   try {
-    const folder = given === undefined ? await openSeriesFolder(plan.name, runFolders) : new RunDirectory(resolve(given), null);
+    const folder = given === undefined ? await openSeriesFolder(plan.name, series.runFolders) : new RunDirectory(resolve(given), null);
+    if (!isWanted) return { folder: folder.dir, plot: null, isDrawn: false };
     return await out.step(
       'writing the report of the series',
-      () => reportSeries(out, folder, input),
+      () => reportSeries(out, folder, series),
       (report) => report !== null,
     );
   } catch (error) {
     out.warn(`the report of the series was not written: ${error instanceof Error ? error.message : String(error)}`);
     return null;
   }
+}
+
+/** A temporary cluster starts with the seed, too, because a step such as `put` draws its delays before any load has set it. */
+function withSeed<Plan extends ExperimentPlan>(plan: Plan, seed: number): Plan {
+  const { testbed } = plan;
+  return { ...plan, seed, testbed: testbed.kind === 'temporary' ? { ...testbed, spec: { ...testbed.spec, seed } } : testbed };
 }
 
 /** Runs count from 1. */

@@ -1,7 +1,8 @@
 /** Describes the plan of a scenario, for people and for programs. */
+import { describeExpectedTime } from '../../bench/plan/command-plans.ts';
 import { waitsForFollowers } from '../../bench/plan/follower-waits.ts';
 import { describeLoad } from '../../bench/plan/load.ts';
-import { type ClusterExperiment, describeCluster, formatEstimate, type MeasureStep, type Step } from '../../bench/plan/plan.ts';
+import { type ClusterExperiment, describeCluster, type MeasureStep, type Step } from '../../bench/plan/plan.ts';
 import { certainWritesOf, describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { LoadedScenario } from '../../bench/scenario/loader.ts';
 import { type Action, describeAction } from '../../cluster/model/action.ts';
@@ -11,15 +12,15 @@ import type { ExperimentOptions } from '../experiment/run-and-print.ts';
 import { timeoutNotes } from './timeouts.ts';
 
 /** Returns the plan in words, and what the file expects in the file's own. */
-export function describeScenario(plan: ClusterExperiment, { expect = {} }: LoadedScenario['scenario']): string[] {
+export function describeScenario(plan: ClusterExperiment, { expect = {} }: LoadedScenario['scenario'], runs = 1): string[] {
   const rules = Object.entries(expect).map(([selector, thresholds]) => `${selector}: ${thresholds.join(', ')}`);
   return [
     ...labelled('scenario', plan.why === '' ? [plan.name] : [plan.name, oneLine(plan.why)]),
     `cluster   ${describeCluster(plan)}`,
-    describeWarmUp(plan),
+    describeWarmUp(plan, runs),
     ...labelled('steps', plan.steps.flatMap(describeStep)),
     ...labelled('expects', rules),
-    `expected  about ${formatEstimate(plan.expectedMs)}`,
+    describeExpectedTime(plan, runs),
   ];
 }
 
@@ -39,16 +40,15 @@ export function afterwards({
 }
 
 /** Returns what is printed before a run. The steps are left out, because the progress lists them. */
-export function announceScenario(plan: ClusterExperiment): string[] {
+export function announceScenario(plan: ClusterExperiment, runs = 1): string[] {
   return [
     `cluster   ${describeCluster(plan)}`,
-    describeWarmUp(plan),
-    `expected  about ${formatEstimate(plan.expectedMs)}, ` +
-      `${plan.steps.length === 1 ? 'one step' : `${plan.steps.length} steps`} (--dry-run prints the whole plan)`,
+    describeWarmUp(plan, runs),
+    `${describeExpectedTime(plan, runs)}${runs === 1 ? `, ${plan.steps.length === 1 ? 'one step' : `${plan.steps.length} steps`}` : ''} (--dry-run prints the whole plan)`,
   ];
 }
 
-export function planDocument(plan: ClusterExperiment) {
+export function planDocument(plan: ClusterExperiment, runs = 1) {
   return {
     scenario: plan.name,
     why: plan.why,
@@ -67,7 +67,7 @@ export function planDocument(plan: ClusterExperiment) {
       waits_for_followers: waitsForFollowers(step),
     })),
     expectations: plan.expectations.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text })),
-    expected_ms: Math.round(plan.expectedMs),
+    expected_ms: Math.round(runs * plan.expectedMs),
   };
 }
 

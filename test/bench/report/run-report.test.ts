@@ -194,10 +194,10 @@ test.each([
   expect(/Quorum 1 drew.*/.exec(markdownOf(input))?.[0]).toBe(line);
 });
 
-test('the sweep of a scenario has that line too, with a flag that `run` takes', () => {
+test('the sweep of a scenario has that line too', () => {
   const { input, result } = makeRun({ sweeps: [quorumSweep({ values: ['1', '2'] })] });
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => ({ ...row, floor_ms: 300 })) }));
-  const line = 'Quorum 1 drew long delays by chance: the model expects 167 ms. Try --seed N.';
+  const line = 'Quorum 1 drew long delays by chance: the model expects 167 ms. Try --runs 5.';
   expect(markdownOf({ ...input, result: { ...result, sweeps } })).toContain(line);
 });
 

@@ -43,12 +43,12 @@ const MEANS = [
 test('a series has the mean of its runs with the interval of Student’s t, in its table, its headline and its one plot', () => {
   const document = seriesOf(MEANS);
   // The standard deviation is 100, and t is 4.303 for two degrees of freedom: 4.303 * 100 / √3 = 248.
-  expect(screenMarkdown(document, false)).toContain('| 1 | 3 | 200 | 248 | 100 | 300 | 167 |');
+  expect(screenMarkdown(document, false)).toMatch(/^\| 1 \| 200 \| 0 \| 448 \| 100 \| 300 \| .* \| 167 \|/m);
   expect(document.headline.text).toBe('The mean latency rises from 200 ms at quorum 1 to 810 ms at quorum 5.');
   const [plot, ...others] = chartsOf(document);
   expect(others).toEqual([]);
-  const first = dataOf(plot!).filter(({ x }) => x === 1);
-  expect(first.map(({ role, y }) => `${role} ${Math.round(y!)}`)).toEqual(['main 200', 'model 167', 'run 100', 'run 200', 'run 300']);
+  const first = dataOf(plot!).filter(({ x, role }) => x === 1 && role !== 'minor');
+  expect(first.map(({ role, y }) => `${role} ${Math.round(y!)}`)).toEqual(['main 200', 'run 100', 'run 200', 'run 300', 'model 167']);
   expect(first[0]?.high).toBeCloseTo(448.4, 0);
 });
 
@@ -84,5 +84,5 @@ test('the tables of a series of several sizes of a cluster name the followers, a
     (seed) => makeRun({ sweeps: [{ name: 'bench', parameter: 'followers', values: ['2', '4'], each, seed }] }).result,
   );
   const screen = screenMarkdown(documentOfSeries(results), false);
-  expect(screen.match(/^\| (row|followers=\d) \|/gm)).toEqual(Array(2).fill(['| row |', '| followers=2 |', '| followers=4 |']).flat());
+  expect(screen.match(/^\| (row|followers(=\d)?) \|/gm)).toEqual(['| followers |', '| row |', '| followers=2 |', '| followers=4 |']);
 });

@@ -1,6 +1,6 @@
 /** The measurements from which metrics are read. Reports treat all of them alike. A field that is absent was not measured. */
 
-import type { Trials } from '../../stats/confidence-intervals.ts';
+import type { Interval, Trials } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { readsOwnWrites } from '../followers/late-reads.ts';
 import { type Load, lostIn } from '../loads.ts';
@@ -30,6 +30,8 @@ export interface Measurement extends RequestCounts, Partial<OfPhase> {
   readonly doubts?: readonly Doubt[];
   /** For a row of a series, the same row in each of its runs. Its values are pooled from these. */
   readonly runs?: readonly Measurement[] | undefined;
+  /** For each of these `runs`, its number from 1. */
+  readonly run?: number | undefined;
   /** Only a whole load has these three counts. */
   readonly lost?: LossCount | undefined;
   readonly dropped?: number;
@@ -53,12 +55,16 @@ export interface Reading {
 }
 
 /** The value of a metric with its marks, as every output gets it. */
-export type MetricValue = Reading & Marks;
+export interface MetricValue extends Reading, Marks {
+  /** In a series, the values of the runs that have one, and the 95 % interval of the pooled value. */
+  readonly runs?: readonly MetricValue[];
+  readonly interval?: Interval | null;
+}
 
 export const NO_REQUESTS: Measurement = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };
 
 export function toMeasurement(
-  row: RowValues & { readonly runs?: readonly Row[] },
+  row: RowValues & { readonly runs?: readonly Row[]; readonly run?: number },
 ): Measurement & Required<Pick<Phase, 'quorum' | 'mean_ms'>> {
   return {
     quorum: row.quorum,
@@ -75,6 +81,7 @@ export function toMeasurement(
     overheadMs: row.overhead_ms === null ? undefined : row.overhead_ms.mean - (row.row_locks_ms ?? 0),
     doubts: doubtsOf(row),
     runs: row.runs?.map(toMeasurement),
+    run: row.run,
     ...readCounts(row.reads),
     lag: greatestLag(row.lag),
     writesPerS: throughputIn(row),

@@ -58,7 +58,7 @@ export interface ShownMetric<Data = never> extends Metric<Data> {
   readonly isClientFailure?: true;
   /** Present if it is a percentile: its rank, and the successful requests or the followers' confirmations from which it is taken. */
   readonly percentile?: { readonly rank: number; readonly of: 'writes' | 'reads' | 'confirmations' };
-  /** Set if a series has the extreme of its runs. Otherwise it has the sum of a count, and the mean of a time or a rate. */
+  /** Set if a series has the extreme of its runs. Otherwise it has their mean, or the fraction of all their requests. */
   readonly pooledAs?: 'greatest' | 'least';
   /** The failures that it counts or times. A scenario whose first metric it is asks for these failures, and so expects them. */
   readonly asksFor?: 'failed_writes' | 'failed_reads';

@@ -2,6 +2,7 @@
  * Places the texts of a plot: the names at the ends of its lines, the values of its points, and the crosses of failed requests. A value
  * without room is left out, because its symbol still has its marks. All positions are in px from the upper left corner of the plot.
  */
+import { countText } from '../format.ts';
 import { type ChartSpec, COLOR, FONT_SIZE, LINE_HEIGHT, type Size, TEXT, widthOf } from './chart.ts';
 import { COLORS, textColor } from './colors.ts';
 import { CROSS, type Datum } from './point.ts';
@@ -157,7 +158,7 @@ function crossLabels(data: readonly Datum[], { toPx, height }: Area): Label[] {
   const counted = failing.map(({ failures }, index): Label[] => {
     const cross = {
       ...(crosses[index] as Label),
-      text: `${CROSS} ${failures?.failed === failures?.requests ? 'all' : failures?.failed} failed`,
+      text: `${CROSS} ${failures?.failed === failures?.requests ? 'all' : countText(failures?.failed ?? 0)} failed`,
     };
     return [cross, { ...cross, align: 'left', left: cross.left - 5 }];
   });

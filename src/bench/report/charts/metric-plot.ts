@@ -61,14 +61,17 @@ export function gridNouns(lines: readonly Line[], parameter: AxisName): string {
   return list([...differenceNouns(lines), PARAMETERS[parameter].noun]);
 }
 
-/** Returns a point for each row. Only a main curve has the intervals and the crosses. */
+/** Returns a point for each row. Only a main curve has the intervals and the crosses, and in a series also the points of the single runs. */
 export function rowPoints(rows: readonly PlottedRow[], metric: RowMetric, role: Point['role'], line = ''): Point[] {
-  return rows.map((row) => {
+  return rows.flatMap((row) => {
     const measurement = row.measurement ?? toMeasurement(row);
     const point = { line, measure: metric.heading, role, x: row.x, row: row.row, found: readMetric(metric, measurement) };
     if (role !== 'main') return point;
-    const interval = metric === MEAN && point.found ? row.ci95_ms : null;
-    return { ...point, interval, failures: failuresIn(measurement, metric), total: totalIn(measurement, metric) };
+    const { runs } = measurement;
+    const ofWrites = metric === MEAN && point.found ? row.ci95_ms : null;
+    const interval = runs === undefined ? ofWrites : point.found?.interval;
+    const ofRuns = (runs ?? []).map((each): Point => ({ ...point, role: 'run', run: each.run ?? 0, found: readMetric(metric, each) }));
+    return [{ ...point, interval, failures: failuresIn(measurement, metric), total: totalIn(measurement, metric) }, ...ofRuns];
   });
 }
 

@@ -7,7 +7,7 @@
 import { list } from '../../../lib/text.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
 import type { ShownMetric } from '../../analysis/metrics/metric.ts';
-import { numberText } from '../format.ts';
+import { countText, numberText } from '../format.ts';
 import { markSigns, valueText } from '../metric-text.ts';
 import { type Caption, type ChartSpec, COLOR, FONT_SIZE, type Panel, type Size, TEXT, widthOf } from './chart.ts';
 import { COLORS, darker, distinctColors, lineColor, paler } from './colors.ts';
@@ -43,13 +43,14 @@ export function plot(input: Plot): Panel {
   const all = form === 'grid' ? withEmptyCells(input.points) : input.points;
   // A missing value is only a gap, unless it is a result or has a cross.
   const isShown = ({ role, found, failures }: Point): boolean => found !== null || role === 'main' || failures !== undefined;
-  const points = all.filter((point) => isShown(point) && (point.role !== 'run' || form === 'lines'));
+  const points = all.filter((point) => isShown(point) && (point.role !== 'run' || form !== 'grid'));
   const labels = [...new Set(points.map(({ line }) => line))].filter((line) => line !== '');
   const { names, title: namesTitle } = lineNames(labels.map((label) => input.lines?.find((line) => line.label === label) ?? { label }));
   const data = tableOf(points, metric, { isNumeric, labels, names, pieces });
   const draw = { lines: drawLines, bars: drawBars, grid: drawGrid }[form];
+  const hasRunLines = form === 'lines' && data.some(({ role, isAlone }) => role === 'run' && !isAlone);
   const legend = [
-    ...(data.some(({ role }) => role === 'run') ? ['faint lines: the single runs'] : []),
+    ...(data.some(({ role }) => role === 'run') ? [`faint ${hasRunLines ? 'lines' : 'points'}: the single runs`] : []),
     ...(form === 'lines' && data.some(({ role, line }) => role === 'model' && line !== '') ? ['dashed: the model of each line'] : []),
     ...(input.legend ?? []),
     ...(form !== 'grid' && data.some(({ high }) => high !== undefined)
@@ -124,7 +125,7 @@ function tableOf(points: readonly Point[], metric: ShownMetric, { isNumeric, lab
   };
   return points.map((point) => {
     const { line, measure, role, run = 0, x, found, interval, failures, label } = point;
-    const name = line === '' ? measure : `${names[lines.indexOf(line)]} ${role === 'main' ? '' : measure}`.trim();
+    const name = line === '' ? measure : `${names[lines.indexOf(line)]} ${role === 'main' || role === 'run' ? '' : measure}`.trim();
     return {
       ...{ line, measure, role, run, name, x: isNumeric ? x : `${x}`, y: found === null ? null : Number(found.value) },
       ...(pieces.get(point) ?? { piece: 0, isAlone: true }),
@@ -176,7 +177,7 @@ function errorBars(data: readonly Datum[], color: ChartSpec): ChartSpec[] {
 function symbols(test: string): ChartSpec {
   const mark = {
     type: 'point',
-    opacity: 1,
+    opacity: { expr: "datum.role === 'run' ? 0.4 : 1" },
     shape: { expr: 'datum.shape' },
     size: { expr: "datum.role !== 'main' ? 22 : datum.hasSign ? 90 : 40" },
     strokeWidth: { expr: "datum.role === 'main' ? 2 : 1" },
@@ -213,6 +214,8 @@ function drawLines(data: readonly Datum[], { width, height }: Size, input: Named
 /** The part of its band that a group of bars fills, and the width of the widest bar in px. */
 const GROUP_FRACTION = 0.8;
 const MAX_BAR_WIDTH = 70;
+/** The distance of the points of single runs from the middle of their bar, as a fraction of its width. */
+const RUN_OFFSET = 0.28;
 /** A bar that is no result is paler. */
 const MINOR_OPACITY = 0.55;
 /** What an entry of the legend needs besides its name, in px. */
@@ -222,13 +225,17 @@ function drawBars(data: readonly Datum[], { width, height: fullHeight }: Size, i
   const { top, y } = valueAxis(data, input);
   const { x, toPx, pitch, heightLeft } = bandAxis(data, input.xAxis, width);
   const height = Math.round(heightLeft * fullHeight);
-  const curves = new Map(data.map(({ name, role, color }) => [name, role === 'main' ? color : paler(color, MINOR_OPACITY)]));
+  const bars = data.filter(({ role }) => role !== 'run');
+  const curves = new Map(bars.map(({ name, role, color }) => [name, role === 'main' ? color : paler(color, MINOR_OPACITY)]));
   const names = [...curves.keys()];
   const colors = distinctColors([...curves.values()]);
   const barWidth = Math.min(MAX_BAR_WIDTH, (GROUP_FRACTION * pitch) / Math.max(1, names.length));
   const values = data.map((datum) => {
     const index = names.indexOf(datum.name);
-    return { ...datum, color: colors[index] as string, dx: (index - (names.length - 1) / 2) * barWidth };
+    const dx = (index - (names.length - 1) / 2) * barWidth;
+    // The single runs stand beside the interval, and are dark, so that they can be seen on their bar.
+    if (datum.role === 'run') return { ...datum, color: COLORS.text, dx: dx + RUN_OFFSET * barWidth };
+    return { ...datum, color: colors[index] as string, dx };
   });
   // The legend stands below the plot, so that it takes none of its width.
   const columns = Math.max(1, Math.floor(width / (Math.max(...names.map((name) => widthOf(name))) + LEGEND_ENTRY)));
@@ -236,12 +243,21 @@ function drawBars(data: readonly Datum[], { width, height: fullHeight }: Size, i
   const fill = { field: 'name', type: 'nominal', scale: { domain: names, range: colors }, legend: names.length > 1 ? legend : null };
   const bar = { type: 'bar', size: 0.92 * barWidth };
   const layer = [
-    layerOf('true', bar, { fill, y: { ...y, stack: null } }),
+    layerOf("datum.role !== 'run'", bar, { fill, y: { ...y, stack: null } }),
     ...errorBars(data, { value: COLORS.text }),
-    symbols('datum.hasSign'),
+    symbols("(datum.hasSign || datum.role === 'run')"),
   ].map((each) => ({ ...each, mark: { ...(each['mark'] as ChartSpec), xOffset: { expr: 'datum.dx' } } }));
-  const labels = barLabels(values, { width, height, top, toPx });
+  const labels = barLabels(withoutRuns(values), { width, height, top, toPx });
   return { width, height, data: { values }, layer: [{ encoding: { x, y }, layer }, ...labels] };
+}
+
+/** Single runs get no label. That of their bar stands above them, as it does above an interval. */
+function withoutRuns<Bar extends Datum>(data: readonly Bar[]): Bar[] {
+  return data.flatMap((bar) => {
+    if (bar.role !== 'main') return bar.role === 'run' ? [] : bar;
+    const ofRuns = data.filter(({ role, name, x }) => role === 'run' && name === bar.name && x === bar.x);
+    return { ...bar, high: Math.max(bar.high ?? bar.y ?? 0, ...ofRuns.map(({ y }) => y ?? 0)) };
+  });
 }
 
 /** The colours of a cell and of its text. The shades go from the lowest quarter of the values to the highest. */
@@ -265,7 +281,7 @@ function drawGrid(data: readonly Datum[], size: Size, { xAxis, points, metric, n
     const shade = CELLS.shades[Math.max(0, Math.ceil(((datum.y ?? 0) / highest) * CELLS.shades.length) - 1)];
     const point = points[index] as Point;
     const ofValue = isExactZero(point) ? CELLS.zero : shade;
-    const total = datum.y === null || point.total === undefined ? '' : ` of ${point.total}`;
+    const total = datum.y === null || point.total === undefined ? '' : ` of ${countText(point.total)}`;
     return { ...datum, ...(datum.y === null ? CELLS.missing : ofValue), text: datum.text + total + (datum.failures ? ` ${CROSS}` : '') };
   });
   const names = [...new Set(data.map(({ name }) => name))];

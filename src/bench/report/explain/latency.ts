@@ -11,6 +11,7 @@
 
 import { capitalised } from '../../../lib/text.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
+import { isUntimed } from '../../analysis/rows/row-values.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
@@ -23,7 +24,10 @@ import { CAVEAT_MARK } from '../tables/table.ts';
 export function explainConclusion(facts: SweepFacts, sampleOption = '--writes', place = ''): readonly [string, ...string[]] {
   const { rows, trend } = facts;
   // An unreliable row has its own advice.
-  const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? `: increase ${sampleOption}` : '';
+  const advice =
+    trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0)
+      ? `: increase ${facts.isSeries ? '--runs' : sampleOption}`
+      : '';
   const statement = conclusion(facts);
   return [capitalised(`${place === '' ? '' : `${place}, `}${statement}${advice}.`), ...exceptionText(facts)];
 }
@@ -48,6 +52,7 @@ function conclusion(facts: SweepFacts): string {
   const meanText = (row: MeasuredRow): string => latencyText(row.avg_latency_ms) + (row.verdict === 'ok' ? '' : ` (${CAVEAT_MARK})`);
   const meanAt = (row: MeasuredRow): string => `${meanText(row)} at ${name([row])}`;
   if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made';
+  if (facts.isSeries && facts.rows.every(isUntimed)) return 'the writes were not timed: the report of each run says why';
   if (only === undefined) return 'no write succeeded at any quorum';
   if (ends === null) return `at ${name([only])} a write takes ${meanText(only)} on average`;
   const span = `from ${meanAt(ends[0])} to ${meanAt(ends[1])}`;

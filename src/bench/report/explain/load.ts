@@ -32,35 +32,38 @@ const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
  * Explains failed writes, with the error code of requests.csv. Null if none failed, and for runs of versions that did not count
  * the reasons.
  */
-export function explainFailures({ rows }: Pick<SweepFacts, 'rows'>): string | null {
+export function explainFailures({ rows: shown }: { readonly rows: readonly (Row & { readonly runs?: readonly Row[] })[] }): string | null {
+  // In a series, a cause must hold in each run.
+  const rows = shown.flatMap((row) => row.runs ?? row);
+  const inAll = shown.some(({ runs }) => runs) ? ' of all runs' : '';
   const counts = new Map<string, number>();
   for (const { errors = {} } of rows)
     for (const [code, failed] of Object.entries(errors)) counts.set(code, (counts.get(code) ?? 0) + failed);
   if (counts.size === 0) return null;
-  const commonestFirst = [...counts].sort(([, a], [, b]) => b - a);
+  const commonestFirst = [...counts].sort(([one, a], [other, b]) => b - a || one.localeCompare(other));
   const causes = commonestFirst.map(([code, failed]) => {
     const observed = code === 'quorum_not_met' ? whyQuorumWasMissed(rows) : quoteServer(rows, code);
     const why = observed ?? WHY_WRITES_FAIL[code];
     // The table has the number of all failed writes.
-    const what = `${counts.size === 1 ? 'Writes' : count(failed, 'write')} failed with ${code}`;
+    const what = `${counts.size === 1 ? 'Writes' : count(failed, 'write') + inAll} failed with ${code}`;
     return why === undefined ? what : `${what}: ${why}`;
   });
-  return [`${causes.join('; ')}.`, ...explainUnreplicated(rows)].join(' ');
+  return [`${causes.join('; ')}.`, ...explainUnreplicated(rows, inAll)].join(' ');
 }
 
-function explainUnreplicated(rows: readonly Row[]): string[] {
+function explainUnreplicated(rows: readonly Row[], inAll: string): string[] {
   const writes = totalOf(rows, 'unreplicated');
-  if (writes === 1) return ['1 failed write is unreplicated: committed without its copies.'];
-  return writes === 0 ? [] : [`${writes} failed writes are unreplicated: committed without their copies.`];
+  if (writes === 1) return [`1 failed write${inAll} is unreplicated: committed without its copies.`];
+  return writes === 0 ? [] : [`${writes} failed writes${inAll} are unreplicated: committed without their copies.`];
 }
 
-function quoteServer(rows: SweepFacts['rows'], code: string): string | null {
+function quoteServer(rows: readonly Row[], code: string): string | null {
   const [message] = rows.flatMap(({ server_messages: messages }) => messages?.[code] ?? []);
   return message === undefined ? null : `the first response was "${oneLine(message)}"`;
 }
 
 /** Returns null unless the same cause explains all rows that missed their quorum. */
-function whyQuorumWasMissed(rows: SweepFacts['rows']): string | null {
+function whyQuorumWasMissed(rows: readonly Row[]): string | null {
   const missed = rows.filter(({ errors }) => errors?.['quorum_not_met']);
   // Each of these functions returns its cause as a clause, or null if that cause does not explain the row.
   const causes = new Set(

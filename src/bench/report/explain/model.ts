@@ -13,12 +13,12 @@ import type { SweepFacts } from '../sweep-analysis.ts';
 /** The floor of a row is more than this many standard errors from the model with only about one seed in 80. */
 const RARE_STANDARD_ERRORS = 2.5;
 
-/** Returns a line about the first row that drew rare delays, if there is one. `remedy` is what draws other delays. */
-export function explainChance({ measured, name }: SweepFacts, remedy: string): string[] {
+/** Returns a line about the first row that drew rare delays, if there is one. */
+export function explainChance({ measured, name }: SweepFacts): string[] {
   const row = measured.find((each) => samplingErrors(each) > RARE_STANDARD_ERRORS);
   if (row?.model_ms == null || row.floor_ms === null) return [];
   const length = row.floor_ms > row.model_ms ? 'long' : 'short';
-  return [`${capitalised(name([row]))} drew ${length} delays by chance: the model expects ${latencyText(row.model_ms)}. Try ${remedy}.`];
+  return [`${capitalised(name([row]))} drew ${length} delays by chance: the model expects ${latencyText(row.model_ms)}. Try --runs 5.`];
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The rows of a series (`bench --runs`) in CSV, NDJSON and JSON. Programs read columns by their position, so a new field goes to the end.
+ * The rows of a series (`--runs`) in CSV, NDJSON and JSON. Programs read columns by their position, so a new field goes to the end.
  *
  * The `spread` of a `PooledRow` also lists the mean latency of each run. The parity counts the followers that were in sync with the leader.
  */
@@ -7,10 +7,13 @@
 import { reasonsForMarks } from '../../analysis/late-crash.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import { type MetricValue, toMeasurement } from '../../analysis/metrics/measurement.ts';
-import { canBePooled } from '../../analysis/metrics/pool-values.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
-import { ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { namedRowMetrics, ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
+import type { RunResult } from '../../analysis/schemas/result-schema.ts';
+import { labelledLoads } from '../loads/labels.ts';
+import { comparedMeasurement } from '../loads/load-charts.ts';
+import { asOneRun } from '../loads/series-run.ts';
 import { parityOfRuns, type RepeatedParity } from '../tables/parity-table.ts';
 
 /** An item of `spread` in JSON. A value that is unknown or does not apply is null. docs/run-files.md describes the fields. */
@@ -23,26 +26,59 @@ const RENAMED: ReadonlyMap<RowMetric, string> = new Map([
   [rowMetric('level'), 'fewest_in_sync'],
 ]);
 
-/** Each metric that has a column in the files of a run, and can be pooled, has one here. */
-const COLUMNS: readonly (readonly [column: string, metric: RowMetric])[] = ROW_METRICS.filter(canBePooled).flatMap((metric) => {
+/** Each metric that has a column in the files of a run has one here, except the percentiles. */
+const COLUMNS: readonly (readonly [column: string, metric: RowMetric])[] = ROW_METRICS.flatMap((metric) => {
   const column = RENAMED.get(metric) ?? metric.column;
-  return column === undefined ? [] : [[column, metric] as const];
+  return column === undefined || metric.percentile !== undefined ? [] : [[column, metric] as const];
 });
+
+/** These columns describe all runs together. So they have the sum of a count and the longest outage, where a report has the mean. */
+function ofAllRuns(metric: RowMetric, found: MetricValue | null): MetricValue | null {
+  if (found?.runs === undefined || metric.pooledAs !== undefined) return found;
+  const numbers = found.runs.map(({ value }) => Number(value));
+  if (metric === rowMetric('gap')) return { ...found, value: Math.max(...numbers) };
+  return metric.unit === 'count' ? { ...found, value: numbers.reduce((sum, each) => sum + each, 0) } : found;
+}
+
+/** Returns for each row three fields for each metric that the scenario names: the value that the report shows, and its interval. */
+function namedFields([first, ...others]: readonly RunResult[]): Map<string, Record<string, unknown>> {
+  if (first?.metrics === undefined) return new Map();
+  const entries = labelledLoads(asOneRun([first, ...others], first)).map((load) => {
+    const measurement = comparedMeasurement(load);
+    const fields = namedRowMetrics(first).flatMap((metric) => {
+      const { value = null, interval } = readMetric(metric, measurement) ?? {};
+      const ends = { pooled: value, low: interval?.[0] ?? null, high: interval?.[1] ?? null };
+      return Object.entries(ends).map(([suffix, each]) => [`${metric.names[0]}_${suffix}`, each] as const);
+    });
+    return [load.row.row, Object.fromEntries(fields)] as const;
+  });
+  return new Map(entries);
+}
 
 export function seriesSpread({ rows, results }: PooledRuns): Spread[] {
   const parity = parityOfRuns(results.flatMap((result) => withLoads(result).loads));
+  const named = namedFields(results);
   return rows.map((pooled) => {
     // `row` has the values of a sweep. It is undefined for a level of PostgreSQL's `synchronous_commit`, which belongs to no sweep.
     const measurement = pooled.row && toMeasurement(pooled.row);
-    const values = new Map(COLUMNS.map(([column, metric]) => [column, measurement ? readMetric(metric, measurement) : null]));
+    const values = new Map(
+      COLUMNS.map(([column, metric]) => [column, measurement ? ofAllRuns(metric, readMetric(metric, measurement)) : null]),
+    );
     const placed = placedFields(pooled, values, parity.get(pooled.name));
     const others = [...values].filter(([column]) => !(column in placed)).map(([column, found]) => [column, found?.value ?? null] as const);
-    return { ...placed, means_ms: pooled.meansMs, ...Object.fromEntries(others) };
+    return { ...placed, means_ms: pooled.meansMs, ...Object.fromEntries(others), ...named.get(pooled.name) };
   });
 }
 
 export function seriesRows(pooled: PooledRuns): Omit<Spread, 'means_ms'>[] {
   return seriesSpread(pooled).map(({ means_ms: _, ...row }) => row);
+}
+
+/** Returns the header of a series without rows. */
+export function seriesColumns(): string[] {
+  const writes = { requests: 0, successes: 0, fails: 0, avg_latency_ms: null, ci95_ms: null };
+  const row = { name: '', meansMs: [], writes, row: undefined, inconclusiveRuns: 0, leftOutRuns: 0, staleInterval: null };
+  return Object.keys(seriesRows({ results: [], sweeps: [], rows: [row] })[0] ?? {});
 }
 
 /** Returns the fields whose positions never change. The columns of all other metrics follow them. */

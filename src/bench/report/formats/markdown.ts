@@ -56,7 +56,12 @@ function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
     case 'text':
       return [markdownText(block.text)];
     case 'list':
-      return [...heading(block.title), block.lines.map(({ text }) => `- ${markdownText(text)}`).join('\n')];
+      return [
+        ...heading(block.title),
+        block.lines
+          .map(({ text, href }) => (href === undefined ? `- ${markdownText(text)}` : `- [${markdownText(text)}](${href})`))
+          .join('\n'),
+      ];
     case 'table': {
       const subtitle = block.subtitle?.map(markdownText) ?? [];
       return [...heading(block.isTitleShown ? block.title : undefined), ...subtitle, markdownTable(block.table, isWide)];

@@ -159,8 +159,9 @@ function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string
   }
 }
 
-function listItem({ text, tone }: TonedLine): string {
-  return `<li${tone === undefined ? '' : ` class="${tone}"`}>${escapeHtml(text)}</li>`;
+function listItem({ text, tone, href }: TonedLine): string {
+  const content = href === undefined ? escapeHtml(text) : `<a href="${escapeHtml(href)}">${escapeHtml(text)}</a>`;
+  return `<li${tone === undefined ? '' : ` class="${tone}"`}>${content}</li>`;
 }
 
 /**

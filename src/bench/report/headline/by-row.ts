@@ -5,11 +5,12 @@
  * A *line* is a set of rows that differ in one value: those of a sweep, or all loads that belong to no sweep. Of a step in which
  * several parameters vary, a sentence gives only the range.
  */
+
 import { count, list } from '../../../lib/text.ts';
-import { withBound } from '../../analysis/metrics/bound.ts';
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import type { ShownMetric } from '../../analysis/metrics/metric.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
+import { countText } from '../format.ts';
 import { type LabelledLoad, whereClause } from '../loads/labels.ts';
 import { valueText, withMarks } from '../metric-text.ts';
 import { nameValues } from '../sweep.ts';
@@ -89,7 +90,8 @@ export function explainTotal(noun: string, rows: readonly { readonly step: strin
   if (failing.length === 0) return [];
   const total = failing.reduce((sum, { value }) => sum + Number(value), 0);
   const isUnreliable = failures.some((each) => each.isUnreliable);
-  return [`${withMarks(count(total, noun), { isUnreliable })} failed${inRows(failing.length, rows.length, rows[0]?.step)}.`];
+  const requests = failing.some(({ runs }) => runs) ? `${countText(total)} ${noun}${total === 1 ? '' : 's'} per run` : count(total, noun);
+  return [`${withMarks(requests, { isUnreliable })} failed${inRows(failing.length, rows.length, rows[0]?.step)}.`];
 }
 
 /** Returns words like ` in 2 of 4 rows`, or with the name of a step ` in 2 of 4 rows of "crash"`. */
@@ -109,7 +111,7 @@ function textOf(metric: ShownMetric, found: MetricValue | null): string {
 function unmarkedText(metric: ShownMetric, found: MetricValue): string {
   const { value, bound, counts } = found;
   if (metric.isClientFailure && value === 0 && !bound) return 'none';
-  if (metric.unit === 'count' && counts !== undefined) return `${withBound(`${value}`, bound ?? null)} of ${counts.trials}`;
+  if (metric.unit === 'count' && counts !== undefined) return `${valueText(metric, found)} of ${countText(counts.trials)}`;
   return valueText(metric, found);
 }
 

@@ -13,6 +13,7 @@ import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts'
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts, sweepCaption, titleWithCluster } from '../captions.ts';
+import type { Chart } from '../charts/chart.ts';
 import { isScenario } from '../classify.ts';
 import {
   type Block,
@@ -31,6 +32,7 @@ import { isRecommendationProminent, recommendationLines } from '../explain/recom
 import { explainDetails, explainLatency } from '../explain/run.ts';
 import { explainLossesAndOutages, loadsHeadline } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
+import type { ColumnGroup } from '../loads/columns.ts';
 import { distinctSweeps, isFault, isSteady, labelledLoads } from '../loads/labels.ts';
 import { loadCharts } from '../loads/load-charts.ts';
 import { loadTable, namedTable, phasesTable } from '../loads/load-table.ts';
@@ -59,6 +61,13 @@ export function clusterReport(run: Run): ReportKind {
   return { headline: loadsHeadline(run), body: (input) => (isScenario(run) ? scenarioBody(input) : benchBody(input)) };
 }
 
+export function titleOf(run: Run): string {
+  const { scenario, why, sweeps, loads } = run;
+  if (isScenario(run)) return why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`;
+  if (run.compares_engines) return `What a write quorum costs on ${list(sweeps.map(({ name }) => name))}`;
+  return titleWithCluster('What a write quorum costs', sharedConditions(loads.map(({ rows }) => rows[0])));
+}
+
 function benchBody(input: RunInput): ReportBody {
   const { result } = input;
   const { sweeps, compares_engines: comparesEngines } = result;
@@ -70,9 +79,7 @@ function benchBody(input: RunInput): ReportBody {
   const { parts, summary, sections } = layOut(input, benchTable(input, comparesSettings), sweep);
   const planned = comparesEngines ? [] : sweeps;
   return {
-    title: comparesEngines
-      ? `What a write quorum costs on ${list(sweeps.map(({ name }) => name))}`
-      : titleWithCluster('What a write quorum costs', sharedConditions(result.loads.map(({ rows }) => rows[0]))),
+    title: titleOf(result),
     parts,
     summary: [...summary, ...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: sweep === undefined ? [] : recommendationLines(sweep),
@@ -90,17 +97,27 @@ function benchBody(input: RunInput): ReportBody {
 }
 
 /** The table of one engine also says what each quorum protects, unless a new leader or a lost write has overtaken that promise. */
-function benchTable({ result, environment }: RunInput, comparesSettings: boolean): TitledTable | null {
+export function benchTable(
+  { result, environment }: RunInput,
+  comparesSettings: boolean,
+  groups: readonly ColumnGroup[] = [],
+  legend: readonly string[] = [],
+): TitledTable | null {
   const sweeps = measuredSweeps(result);
   if (result.compares_engines) {
     const stores = sweeps.map(({ cluster }) => cluster.store);
     const caveat = driveCacheCaveat(stores, environment['system']);
-    return loadTable(result, ['reads', 'increase'], [...(caveat === null ? [] : [`${capitalised(caveat)}.`]), ...distortionNotes(result)]);
+    return loadTable(
+      result,
+      ['reads', 'increase', ...groups],
+      [...legend, ...(caveat === null ? [] : [`${capitalised(caveat)}.`]), ...distortionNotes(result)],
+    );
   }
   const writing = sweeps.filter(({ results, cluster }) => !results.every(hasOnlyReads) && traitsOf(cluster.store).hasKnownRules);
-  const isOvertaken = result.loads.some((load) => load.has_new_leader || load.lastRow.lost);
+  const isOvertaken = (result.runs ?? [result]).flatMap(({ loads }) => loads).some((load) => load.has_new_leader || load.lastRow.lost);
   const showsProtection = writing.length > 0 && !comparesSettings && !isOvertaken;
-  return loadTable(result, showsProtection ? ['reads', 'protection'] : ['reads'], [
+  return loadTable(result, showsProtection ? ['reads', 'protection', ...groups] : ['reads', ...groups], [
+    ...legend,
     ...writing.flatMap(quorumLegend),
     ...distortionNotes(result),
   ]);
@@ -108,7 +125,7 @@ function benchTable({ result, environment }: RunInput, comparesSettings: boolean
 
 function scenarioBody(input: RunInput): ReportBody {
   const { result } = input;
-  const { scenario, why, verdict } = result;
+  const { verdict } = result;
   const loads = labelledLoads(result);
   const sweep = findLoneSweep(result);
   const legend = [...distortionNotes(result), ...notableResponses(result)];
@@ -131,7 +148,7 @@ function scenarioBody(input: RunInput): ReportBody {
   const hasFaults = result.marks.some(isFault);
   const afterFirstChart = summary.findIndex(({ kind }) => kind === 'chart') + 1 || summary.length;
   return {
-    title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
+    title: titleOf(result),
     parts,
     summary: [...summary.toSpliced(afterFirstChart, 0, ...(hasFaults ? wholeRun : [])), ...expectationBlocks(result), ...lossesAndOutages],
     isCondensed: true,
@@ -181,15 +198,10 @@ function layOut(
   );
   // The lines of a step that sweeps several parameters get no details of their own.
   const crossed = distinctSweeps(crossedSteps(loads).flat());
-  // No column that the scenario names is left out, so a narrow terminal splits the table.
-  const first = named === null ? titledBlocks(table) : titledBlocks(named).map((block) => ({ ...block, isWhole: true }));
+  const { first, further } = tableLayout(table, named, others);
   const { first: parity, all: allComparisons } = parityLayout(result);
   const sections: ReportSection[] = [
-    {
-      title: 'Further metrics',
-      level: 'detail',
-      blocks: [...titledBlocks(named && table && { ...table, matrices: undefined }), ...chartBlocks(...others)],
-    },
+    further,
     { title: 'Reads', level: 'detail', blocks: readsBlocks(result) },
     { title: 'All comparisons of the replicas', level: 'detail', blocks: allComparisons },
     outOfOrderSection(result, { isExplained: explained !== undefined, withoutTable: crossed }),
@@ -202,6 +214,20 @@ function layOut(
   // The terminal names the first chart, so a metric of `stale-reads` steps puts these steps first.
   if (findRowMetric(result.metrics?.[0] ?? 'mean') === undefined) kinds.reverse();
   return { parts: [], summary: [...kinds.flat(), ...responseBlocks(result), ...parity], sections };
+}
+
+/** Returns the first table, and the section with the columns and the charts that the field `metrics` leaves out. */
+export function tableLayout(
+  table: TitledTable | null,
+  named: TitledTable | null,
+  otherCharts: readonly Chart[],
+): { readonly first: Block[]; readonly further: ReportSection } {
+  const blocks = [...titledBlocks(named && table && { ...table, matrices: undefined }), ...chartBlocks(...otherCharts)];
+  return {
+    // No column that the scenario names is left out, so a narrow terminal splits the table.
+    first: named === null ? titledBlocks(table) : titledBlocks(named).map((block) => ({ ...block, isWhole: true })),
+    further: { title: 'Further metrics', level: 'detail', blocks },
+  };
 }
 
 /** Returns a part about the latency, and one about the replicas if there are any. */
@@ -229,8 +255,7 @@ function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[], 
 function detailsSection(input: RunInput, sweep: BenchResult, isExplained: boolean): ReportSection {
   const { result } = input;
   const { parameter, values } = sweep.sweep;
-  const chance =
-    isSwept(sweep) || !isScenario(result) ? explainChance(analyseSweep(sweep), isScenario(result) ? '--seed N' : '--runs 5') : [];
+  const chance = isSwept(sweep) || !isScenario(result) ? explainChance(analyseSweep(sweep)) : [];
   const sentences = [...chance, ...explainDetails(sweep)];
   if (isExplained) return sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences });
   const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;

@@ -5,7 +5,9 @@
  * A narrow terminal leaves out the planned columns with the lowest `priority`, from the right: the median, p99, the increase and the
  * throughput go first. A phone shows only the brief columns.
  */
+
 import { marksOf } from '../../analysis/metrics/marks.ts';
+import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import { latencyNoiseMs } from '../../analysis/metrics/noise.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { coveringMetric, isAmong, REQUEST_RATE, ROW_METRICS, rowMetric, UNENDED_OUTAGE } from '../../analysis/metrics/row-metrics.ts';
@@ -15,9 +17,10 @@ import type { LossCount, Outage, RunResult } from '../../analysis/schemas/result
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import type { Finding } from '../../analysis/verdict/finding.ts';
 import { latencyCell, ms, secondsText, signed } from '../format.ts';
-import { metricColumn } from '../metric-text.ts';
+import { shownColumn } from '../metric-text.ts';
 import { ESTIMATE_MARK } from '../tables/advice-tables.ts';
 import { metricNotes } from '../tables/metric-notes.ts';
+import { extremeColumns, intervalColumns } from '../tables/spread.ts';
 import type { ColumnDefinition } from '../tables/table.ts';
 import { type Exposure, exposureOf, hasReads, hasWrites } from './exposure.ts';
 import { isOneOfRows, isSteady, type LabelledLoad } from './labels.ts';
@@ -44,6 +47,10 @@ interface Plan {
 
 export interface LoadColumn extends ColumnDefinition<Line> {
   readonly metric?: RowMetric;
+  /** Returns the value of its metric, which the cell shows. */
+  readonly read?: (line: Line) => MetricValue | null;
+  /** What follows it in a series: the 95 % `interval`, or `all`, which adds the lowest and the highest run. */
+  readonly spread?: 'interval' | 'all';
   readonly group?: ColumnGroup;
   readonly isShown?: (plan: Plan) => boolean;
   readonly notesOn?: (lines: readonly Line[]) => string[];
@@ -68,6 +75,8 @@ const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above b
 /** The writes of a single load that later steps lost. */
 const LOST_LATER = columnOf({ ...rowMetric('lost'), heading: 'lost later' }, (line) => ({ ...line, lost: lostLater(line) }));
 
+const POOLED_GAP = columnOf(GAP);
+
 const PLANNED: readonly LoadColumn[] = [
   { heading: 'done', unit: 's', ...NUMBER, group: 'phases', value: ({ phase }) => (phase?.index ? secondsText(phase.done_ms) : '') },
   { heading: 'leader', group: 'phases', value: ({ phase }) => phase?.leader ?? '' },
@@ -83,9 +92,15 @@ const PLANNED: readonly LoadColumn[] = [
     isBrief: true,
     isShown: ({ exposure }) => exposure.outage,
     isUnreliable: (line) => marksOf(GAP, line).isUnreliable === true,
-    value: outageCell,
+    // The outages of several runs cannot be matched with each other, so a series has the longest time without a successful write.
+    read: (line) => (line.runs?.some(outageCell) ? readMetric(GAP, line) : null),
+    value: (line) => (line.runs?.some(outageCell) ? POOLED_GAP.value(line) : outageCell(line)),
+    bound: (line) => (line.runs?.some(outageCell) ? POOLED_GAP.bound?.(line) : null),
   },
-  planned('mean', { value: ({ mean_ms: meanMs, isEstimate }) => (isEstimate ? ESTIMATE_MARK + latencyCell(meanMs) : latencyCell(meanMs)) }),
+  planned('mean', {
+    spread: 'all',
+    value: ({ mean_ms: meanMs, isEstimate }) => (isEstimate ? ESTIMATE_MARK + latencyCell(meanMs) : latencyCell(meanMs)),
+  }),
   planned('median', { priority: 'lowest' }),
   planned('p95'),
   planned('p99', { priority: 'low' }),
@@ -112,7 +127,7 @@ const PLANNED: readonly LoadColumn[] = [
   planned('reads', { ...OF_READS, isShown: ({ reads }) => reads }),
   planned('reads_mean', { ...OF_READS, isShown: ({ reads, writes }) => reads && writes }),
   planned('reads_failed', { group: 'reads', isShown: ({ exposure }) => exposure.failedReads }),
-  planned('reads_stale_share', { group: 'reads', isShown: ({ exposure }) => exposure.stale }),
+  planned('reads_stale_share', { group: 'reads', spread: 'interval', isShown: ({ exposure }) => exposure.stale }),
   {
     heading: 'copies',
     isNumber: true,
@@ -127,10 +142,12 @@ const PLANNED: readonly LoadColumn[] = [
 
 /** The cell of a phase is empty if only a whole load has a value. */
 function columnOf(metric: RowMetric, measurementOf = (line: Line): Line => line): LoadColumn {
-  const column = metricColumn(metric, measurementOf);
+  const read = (line: Line): MetricValue | null => readMetric(metric, { ...measurementOf(line), runs: line.runs?.map(measurementOf) });
+  const column = shownColumn(metric, read);
   return {
     ...column,
     metric,
+    read,
     isBrief: true,
     value: (line) => (line.phase && !metric.isOfPhases ? '' : column.value(line)),
     notesOn: (lines) => metricNotes(metric, lines),
@@ -147,10 +164,10 @@ export function namedColumns(lines: readonly Line[], named: readonly RowMetric[]
   const open = new Set(unacceptedFindings(findings).map(({ kind }) => kind));
   if (lines.some(({ failed }) => failed > 0)) open.add('failed_writes');
   if (lines.some(({ reads_failed: failed }) => failed > 0)) open.add('failed_reads');
-  if (lines.some(({ lost }) => lost?.lost)) open.add('lost_writes');
+  if (lines.some((line) => readMetric(rowMetric('lost'), line)?.value)) open.add('lost_writes');
   const ofFindings = [...open].flatMap((kind) => (kind === 'unreliable_mean' ? rowMetric('mean') : (coveringMetric(kind) ?? [])));
   const added = ofFindings.filter((metric) => !isAmong(metric, named));
-  const columns = [...named, ...added].map((metric) => columnOf(metric));
+  const columns = [...named, ...added].map((metric, index): LoadColumn => ({ ...columnOf(metric), ...(index === 0 && { spread: 'all' }) }));
   return lines.some(hasLostLater) ? [...columns, LOST_LATER] : columns;
 }
 
@@ -159,6 +176,17 @@ export function withJudgedColumns(columns: readonly LoadColumn[], { expectations
   const judged = new Set(expectations.flatMap(({ threshold }) => termsIn(threshold, ROW_METRICS)));
   const added = [...judged].filter((each) => each.isShownIfJudged && !columns.some(({ metric }) => metric === each));
   return [...columns, ...added.map((metric) => columnOf(metric))];
+}
+
+/** Adds the columns that show how far the runs of a series are apart. A narrow terminal keeps those of the first metric. */
+export function withSpreadColumns(columns: readonly LoadColumn[], lines: readonly Line[]): LoadColumn[] {
+  return columns.flatMap((column) => {
+    const { metric, read, spread } = column;
+    if (metric === undefined || read === undefined || spread === undefined) return column;
+    const interval = intervalColumns(metric, read, lines);
+    if (spread === 'interval') return [column, ...interval.map((each): LoadColumn => ({ ...each, priority: 'high' }))];
+    return [column, ...interval.map((each) => ({ ...each, isBrief: true })), ...extremeColumns(metric, read, lines)];
+  });
 }
 
 export function plannedColumns(lines: readonly Line[], groups: readonly ColumnGroup[]): LoadColumn[] {
@@ -203,7 +231,7 @@ function lostLater({ load, phase }: Line): LossCount | undefined {
 }
 
 function hasLostLater(line: Line): boolean {
-  return Boolean(lostLater(line)?.lost);
+  return (line.runs ?? [line]).some((each) => lostLater(each)?.lost);
 }
 
 /** An outage has its length in the line in which it began. A later phase shows `continues` if the outage lasted through all of it. */

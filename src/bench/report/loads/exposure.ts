@@ -19,7 +19,8 @@ export interface Exposure {
   readonly lag: boolean;
 }
 
-export function exposureOf(loads: readonly LabelledLoad[]): Exposure {
+export function exposureOf(shown: readonly LabelledLoad[]): Exposure {
+  const loads = shown.flatMap((load) => load.runs ?? load);
   const rows = loads.flatMap((load) => load.rows);
   const writing = loads.filter(hasWrites);
   const stale = rows.some(mayHaveStaleReads);

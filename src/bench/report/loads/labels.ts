@@ -18,7 +18,7 @@ import { beginningOf } from '../../analysis/event-times.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase, RunEvent } from '../../analysis/schemas/result-schema.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
-import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow, withoutUnit } from '../sweep.ts';
+import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow, seriesOf, withoutUnit } from '../sweep.ts';
 import type { ColumnDefinition } from '../tables/table.ts';
 import { describeGathering, gatheringsOf } from './gathering.ts';
 
@@ -35,12 +35,15 @@ export interface LabelledLoad extends Load {
   readonly gatherings: readonly string[];
   /** True if a fault began, or the leader changed, while it ran. */
   readonly hasFault: boolean;
+  /** In a series, the same load in each run that has it. */
+  readonly runs?: readonly LabelledLoad[];
 }
 
 /** A line names at most this many loads. */
 const MAX_PLACES = 3;
 
-export function labelledLoads({ loads, sweeps, marks: events, steps }: Run): LabelledLoad[] {
+export function labelledLoads({ loads, sweeps, marks: events, steps, runs = [] }: Run): LabelledLoad[] {
+  const ofRuns = Map.groupBy(runs.flatMap(labelledLoads), ({ row }) => row.row);
   const promotions = gatheringsOf({ marks: events, steps });
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   return loads.map((load, index) => {
@@ -52,8 +55,23 @@ export function labelledLoads({ loads, sweeps, marks: events, steps }: Run): Lab
     );
     const nextMs = loads[index + 1]?.rows[0].began_ms ?? Number.POSITIVE_INFINITY;
     const gatherings = promotions.filter(({ at_ms: atMs }) => row.began_ms <= atMs && atMs < nextMs).map(describeGathering);
-    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault, gatherings };
+    const labelled = { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault, gatherings };
+    return { ...labelled, ...factsOfRuns(ofRuns.get(row.row)) };
   });
+}
+
+/** Returns what happened to a load in any run of a series. Each run can have gathered writes from other followers. */
+function factsOfRuns(runs: readonly LabelledLoad[] | undefined): Partial<LabelledLoad> {
+  if (runs === undefined) return {};
+  const texts = [...new Set(runs.flatMap(({ gatherings }) => gatherings))];
+  const isAlike = runs.every(({ gatherings }) => texts.every((text) => gatherings.includes(text)));
+  const gathering = runs.filter(({ gatherings }) => gatherings.length > 0).length;
+  return {
+    runs,
+    hasFault: runs.some(({ hasFault }) => hasFault),
+    isInterrupted: runs.some(({ isInterrupted }) => isInterrupted),
+    gatherings: isAlike ? texts : [`In ${gathering} of ${runs.length} runs, the new leader first took writes from other followers`],
+  };
 }
 
 /** A fault is an event with an end, or a change of the leader. */
@@ -62,8 +80,8 @@ export function isFault(event: RunEvent): boolean {
 }
 
 /** Returns true if the load had no planned action, and no other event. */
-export function isSteady({ has_actions: hasActions, timeline }: Load): boolean {
-  return !hasActions && timeline === undefined;
+export function isSteady({ has_actions: hasActions, timeline, runs = [] }: Load & Pick<LabelledLoad, 'runs'>): boolean {
+  return !hasActions && timeline === undefined && runs.every(isSteady);
 }
 
 /** Returns true if its step has other rows, too. A step that follows then meets only the last of them. */
@@ -134,11 +152,11 @@ export function conditionIn(load: LabelledLoad, name: ConditionName): string | n
   return swept == null ? shownConditions(load)[name] : withoutUnit(name as Parameter, swept);
 }
 
-type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'>;
+type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'> & Partial<Pick<LabelledLoad, 'sweep'>>;
 
 /** Returns the caption of a chart: the shared conditions, followed by the others that its labels do not name. */
 export function chartNote(all: readonly Labelled[]): string {
-  const shared = describeConditions(sharedConditions(all)).join(', ');
+  const shared = [...describeConditions(sharedConditions(all)), ...(seriesOf(all[0]?.sweep)?.caption ?? [])].join(', ');
   return [shared, ...differenceNotes(all)].filter((note) => note !== '').join('; ');
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { CONDITIONS } from '../../analysis/conditions.ts';
+import type { Measurement } from '../../analysis/metrics/measurement.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { isAmong, namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
@@ -13,9 +14,10 @@ import { lineNames } from '../charts/line-names.ts';
 import { chartName, MEAN, metricGrid, metricPlot, type PlottedLines, type PlottedRow, suitsGrid } from '../charts/metric-plot.ts';
 import { plot } from '../charts/plot.ts';
 import { latencyPanel } from '../charts/sweep-charts.ts';
+import { isScenario } from '../classify.ts';
 import type { RunInput } from '../input.ts';
 import { hasCurve } from '../sweep.ts';
-import { exposureOf, hasWrites } from './exposure.ts';
+import { exposureOf, hasReads, hasWrites } from './exposure.ts';
 import {
   chartNote,
   distinctSweeps,
@@ -44,7 +46,9 @@ export function loadCharts(input: RunInput): { readonly main: Chart[]; readonly 
   const { result } = input;
   const loads = labelledLoads(result);
   const named = namedRowMetrics(result).filter(({ unit }) => unit !== 'word');
-  const swept = loads.filter(({ sweep }) => hasCurve(sweep));
+  // A series has no timeline, so it draws each load in a plot, even a single one.
+  const isSeries = result.runs !== undefined;
+  const swept = loads.filter(({ sweep }) => hasCurve(sweep) || (isSeries && !isScenario(result)));
   const byParameter = Map.groupBy(swept, ({ sweep }) => sweep.sweep.parameter);
   const ofSweeps = [...byParameter].map(([parameter, group]) => compareSweeps(parameter, group, result.compares_engines === true));
   // A sweep is drawn as a whole, even if only some of its rows had an event.
@@ -52,9 +56,9 @@ export function loadCharts(input: RunInput): { readonly main: Chart[]; readonly 
   // A lone load has nothing to be compared with, so it is drawn over time.
   const isLone = loads.length === 1 && swept.length === 0 && (result.stale_reads.length === 0 || named.length > 0);
   const overTime = loads.filter(({ sweep, after }) => isLone || after.length > 0 || withEvents.includes(sweep));
-  const single = loads.filter((load) => !swept.includes(load) && (named.length > 0 || isSteady(load)));
-  const ofLoads = single.length > 1 ? [compareLoads(single)] : [];
-  const timeline = [timelineChart(overTime, input, named[0])].filter((each) => each !== null);
+  const single = loads.filter((load) => !swept.includes(load) && (named.length > 0 || isSeries || isSteady(load)));
+  const ofLoads = single.length > (isSeries ? 0 : 1) ? [compareLoads(single)] : [];
+  const timeline = [isSeries ? null : timelineChart(overTime, input, named[0])].filter((each) => each !== null);
   const percentiles = named.filter((metric) => metric.hasArgument || metric === rowMetric('median'));
   const isNamed = (metric: RowMetric): boolean => named.some((each) => isAmong(each, [metric]));
   const plannedCharts = (all: readonly Comparison[]): Chart[] =>
@@ -104,7 +108,10 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
 function compareLoads(loads: LabelledLoads): Comparison {
   const bars = loads.map((load) => ({ label: loadLabel(load), step: load.step, swept: load.swept }));
   const { names, title } = lineNames(bars);
-  const rows = loads.map((load, index) => ({ ...plottedRow(load), x: title === undefined ? loadLabel(load) : `${names[index]}` }));
+  const rows = loads.map((load, index) => ({
+    ...plottedRow(load),
+    x: title === undefined ? loadLabel(load) || load.sweep.step : `${names[index]}`,
+  }));
   return {
     parameter: 'load',
     ...(title !== undefined && { axisTitle: title, place: inStep(loads) }),
@@ -114,9 +121,14 @@ function compareLoads(loads: LabelledLoads): Comparison {
   };
 }
 
+/** Returns the measurement that a chart compares with those of other loads. */
+export function comparedMeasurement(load: LabelledLoad): Measurement {
+  return { ...wholeMeasurement(load), lost: comparableLosses(load), runs: load.runs?.map(comparedMeasurement) };
+}
+
 /** A split load has no mean, although its first row has one. */
 function plottedRow(load: LabelledLoad): PlottedRow {
-  const measurement = { ...wholeMeasurement(load), lost: comparableLosses(load) };
+  const measurement = comparedMeasurement(load);
   return { ...load.row, avg_latency_ms: measurement.mean_ms ?? null, measurement };
 }
 
@@ -124,15 +136,19 @@ function plannedMetrics({ loads, parameter }: Comparison): RowMetric[] {
   const exposure = exposureOf(loads);
   const writes = loads.some(hasWrites);
   const isOfLoad = parameter !== 'from' && parameter !== 'load' && CONDITIONS[parameter].of === 'load';
+  // The report of a single run has the reads and the lag in its details, which a series lacks.
+  const isPooledWithReads = (name: string): boolean =>
+    loads.some((load) => load.runs !== undefined && hasReads(load) && readMetric(rowMetric(name), wholeMeasurement(load)) !== null);
   const candidates: readonly (readonly [isShown: boolean, metric: RowMetric])[] = [
     [true, MEAN],
-    [writes && !loads.every(hasWrites), rowMetric('reads_mean')],
+    [writes && (!loads.every(hasWrites) || isPooledWithReads('reads_mean')), rowMetric('reads_mean')],
     [isOfLoad, writes && parameter !== 'read_share' ? rowMetric('rate') : REQUEST_RATE],
     [exposure.outage, rowMetric('gap')],
     [exposure.lost, rowMetric('lost')],
     [exposure.failed, rowMetric('failed_share')],
     [exposure.failedReads, rowMetric('reads_failed_share')],
-    [exposure.stale, rowMetric('reads_stale_share')],
+    [exposure.stale || isPooledWithReads('reads_stale_share'), rowMetric('reads_stale_share')],
+    [isPooledWithReads('lag_max'), rowMetric('lag_max')],
   ];
   return candidates.flatMap(([isShown, metric]) => (isShown ? metric : []));
 }

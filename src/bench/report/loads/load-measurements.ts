@@ -23,6 +23,7 @@ export interface LoadMeasurement extends Measurement, Pick<Phase, 'timed_out'> {
   /** Absent for a whole load. */
   readonly phase?: Phase & { readonly index: number };
   readonly down?: string | null | undefined;
+  readonly runs?: readonly LoadMeasurement[] | undefined;
 }
 
 export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
@@ -53,8 +54,9 @@ export function marksInLoad(name: string, load: LabelledLoad): Marks {
 export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
   const { rows, lastRow, timeline, conditions } = load;
   const doubts = rows.flatMap(doubtsOf);
+  const runs = load.runs?.map(wholeMeasurement);
   if (rows.length === 1)
-    return { ...toMeasurement(lastRow), load, doubts, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
+    return { ...toMeasurement(lastRow), load, runs, doubts, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
   return {
     load,
     doubts,

@@ -31,8 +31,9 @@ import { titles } from '../condensed-title.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
-import { hasCurve, sweptHeading } from '../sweep.ts';
+import { hasCurve, seriesOf, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
+import { lackingNotes, poolingNote } from '../tables/spread.ts';
 import {
   CAVEAT_MARK,
   type Matrices,
@@ -51,6 +52,7 @@ import {
   plannedColumns,
   withJudgedColumns,
   withoutThinColumns,
+  withSpreadColumns,
 } from './columns.ts';
 import { hasWrites } from './exposure.ts';
 import {
@@ -99,7 +101,12 @@ export function loadTable(run: Run, groups: readonly ColumnGroup[] = [], legend:
   const isShortened = isScenario(run) && run.metrics === undefined;
   const valuesOf = (listed: readonly Line[]): LoadColumn[] =>
     isShortened ? withoutThinColumns(plannedColumns(listed, groups), listed) : plannedColumns(listed, groups);
-  const notes = [...legend, ...sweepNotes(sweepsOf(lines), { countsRows: isScenario(run) }), ...meanNotes(lines)];
+  const notes = [
+    ...legend,
+    ...seriesNotes(valuesOf(lines), lines),
+    ...sweepNotes(sweepsOf(lines), { countsRows: isScenario(run) }),
+    ...meanNotes(lines),
+  ];
   return {
     ...titledTable(run, subject, lines, { values: valuesOf(lines), notes }),
     matrices: matricesOf(run, lines, { subject, valuesOf, columnsOf: matrixColumns, named: [], legend, failures: true }),
@@ -190,7 +197,24 @@ function notesOn(columns: readonly LoadColumn[], lines: readonly Line[], failure
     withCaveatsWhere(row, ({ code }) => isMarked(code) || (readsOwnWrites(row) && isMarked('late_reads')));
   const sweeps = sweepsOf(lines).map((sweep) => ({ ...sweep, results: sweep.results.map(withShownCaveats) }));
   const hasLatency = metrics.some(isWriteLatency);
-  return [...sweepNotes(sweeps, { failures, rowLocks: hasLatency, countsRows: true }), ...(hasLatency ? meanNotes(lines) : [])];
+  return [
+    ...seriesNotes(columns, lines),
+    ...sweepNotes(sweeps, { failures, rowLocks: hasLatency, countsRows: true }),
+    ...(hasLatency ? meanNotes(lines) : []),
+  ];
+}
+
+/** Returns nothing for a single run. */
+function seriesNotes(columns: readonly LoadColumn[], lines: readonly Line[]): string[] {
+  const series = seriesOf(lines[0]?.load.sweep);
+  if (series === undefined) return [];
+  const shown = columns.filter(({ priority }) => priority !== 'hidden');
+  const pooledLines = lines.map((line) => ({
+    name: line.load.row.row,
+    runs: line.runs?.length ?? 0,
+    values: new Map(shown.map(({ heading, read }) => [heading, read?.(line)?.runs?.length ?? 0])),
+  }));
+  return [poolingNote(shown.flatMap(({ metric }) => metric ?? [])), ...lackingNotes(pooledLines, series.size)];
 }
 
 /** Returns null if no load has phases. */
@@ -226,7 +250,7 @@ function titledTable(run: Run, subject: string, lines: readonly Line[], { values
   // The title of a benchmark's report has its cluster.
   const isInTitle = (name: ConditionName): boolean =>
     !inColumns.includes(name) && (isScenario(run) || CONDITIONS[name].of === 'load' || name === 'quorum');
-  const withoutPhases = loads.filter(({ sweep }) => hasCurve(sweep));
+  const withoutPhases = loads.filter(({ sweep, runs }) => hasCurve(sweep) || runs !== undefined);
   return {
     ...titles(run, subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads)),
     subtitle: [
@@ -235,7 +259,11 @@ function titledTable(run: Run, subject: string, lines: readonly Line[], { values
       ...actionLines(loads, ['after']),
       ...interruptionLines(loads),
     ],
-    table: tableOfLines([...labelColumns(lines, inColumns, run), ...withJudgedColumns(values, run)], lines, notes),
+    table: tableOfLines(
+      [...labelColumns(lines, inColumns, run), ...withSpreadColumns(withJudgedColumns(values, run), lines)],
+      lines,
+      notes,
+    ),
   };
 }
 
@@ -247,8 +275,9 @@ function tableOfLines(columns: readonly LoadColumn[], lines: readonly Line[], no
 function withLatencyOfReads(measurement: Line): Line {
   const reads = measurement.wholeRow?.reads;
   if (reads == null) return measurement;
+  const runs = measurement.runs?.map(withLatencyOfReads);
   const { avg_latency_ms: mean, median_latency_ms: median, p95_latency_ms: p95, p99_latency_ms: p99 } = reads;
-  return { ...measurement, mean_ms: mean, median_ms: median, p95_ms: p95, p99_ms: p99 };
+  return { ...measurement, runs, mean_ms: mean, median_ms: median, p95_ms: p95, p99_ms: p99 };
 }
 
 function conditionsInColumns(lines: readonly Line[], run: Run): ConditionName[] {

@@ -15,7 +15,8 @@ const MAX_LISTED = 3;
 export function metricNotes({ names: [name], heading, unit, countsStale }: RowMetric, lines: readonly Measurement[]): string[] {
   if (name === 'lost') return lines.some(({ doubts }) => doubts?.includes('late_crash')) ? [LATE_CRASH] : [];
   if (countsStale) return lines.some(({ load }) => load?.rows?.some(({ reads }) => reads?.late)) ? [LATE_READS] : [];
-  if (name === 'lag_max') return lines.some(({ lag }) => lag?.max_ms === 0 && lagBound(lag)) ? [UNSEEN_LAG] : [];
+  if (name === 'lag_max')
+    return lines.flatMap((line) => line.runs ?? line).some(({ lag }) => lag?.max_ms === 0 && lagBound(lag)) ? [UNSEEN_LAG] : [];
   return unit === 'per second'
     ? rampDownNotes(
         heading,

@@ -286,8 +286,9 @@ export interface RepeatedParity {
 
 /** Takes the loads of all runs, and returns their parity by their names. A load without an acknowledged write has none. */
 export function parityOfRuns(loads: readonly Load[]): Map<string, RepeatedParity> {
-  const byName = Map.groupBy(loads.filter(hasAcknowledgedWrite), ({ name }) => name);
-  return new Map([...byName].map(([name, runs]) => [name, repeatedParity(runs)]));
+  // The loads are grouped first, so that they keep the order of the plan, whichever run lacks an acknowledged write.
+  const byName = [...Map.groupBy(loads, ({ name }) => name)].map(([name, runs]) => [name, runs.filter(hasAcknowledgedWrite)] as const);
+  return new Map(byName.flatMap(([name, runs]) => (runs.length === 0 ? [] : [[name, repeatedParity(runs)]])));
 }
 
 function isNoneCompared(rows: readonly ParityRow[]): boolean {
@@ -312,7 +313,8 @@ function repeatedParity(runs: readonly Load[]): RepeatedParity {
 
 /** Returns the parity of several runs of one plan, with one row per load; null if they have no load, or no follower. */
 export function repeatedParityTable(results: readonly RunResult[]): TitledTable | null {
-  const loads = results.flatMap((result) => withLoads(result).loads).filter(hasAcknowledgedWrite);
+  const all = results.flatMap((result) => withLoads(result).loads);
+  const loads = all.filter(hasAcknowledgedWrite);
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
   const areAllReached = loads.every(({ settled }) => reachableRows(settled).length === settled.length);
   type Column = ColumnDefinition<readonly [name: string, parity: RepeatedParity]>;
@@ -333,7 +335,7 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
   const moment = loads.every(isParityFromTrace) || isByPosition ? 'when the last write was acknowledged' : readDelayText(loads);
   return {
     title: `Parity: followers in sync ${moment}`,
-    table: tableOf(columns, [...parityOfRuns(loads)], accuracyNotes(loads, isByPosition)),
+    table: tableOf(columns, [...parityOfRuns(all)], accuracyNotes(loads, isByPosition)),
   };
 }
 

@@ -3,7 +3,7 @@
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { readsOwnWrites } from '../../analysis/followers/late-reads.ts';
 import { foundFewValues } from '../../analysis/followers/staleness.ts';
-import { isDisturbed } from '../../analysis/loads.ts';
+import { isDisturbed, type Run } from '../../analysis/loads.ts';
 import { followersOf, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { Row, RunResult, Workload } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema.ts';
@@ -28,7 +28,8 @@ export function readNotes(result: RunResult): string[] {
   return [...distortionNotes(result), ...caveatsWithoutWrites(result.sweeps)];
 }
 
-export function distortionNotes(result: RunResult): string[] {
+export function distortionNotes(result: RunResult & Pick<Run, 'runs'>): string[] {
+  if (result.runs !== undefined) return [...new Set(result.runs.flatMap(distortionNotes))].sort();
   const option = (name: string): string => (isScenario(result) ? `\`${name}\`` : `--${name}`);
   const rows = result.sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
   const notes = [absentKeysNote, olderValuesNote, shortLoadNote, ownWritesNote].flatMap((noteOn) =>

@@ -212,7 +212,8 @@ layer:
           - filter: isValid(datum.y) && datum.role !== 'main' && (datum.hasSign || datum.isAlone)
         mark:
           type: point
-          opacity: 1
+          opacity:
+            expr: "datum.role === 'run' ? 0.4 : 1"
           shape:
             expr: datum.shape
           size:
@@ -230,7 +231,8 @@ layer:
           - filter: isValid(datum.y) && datum.role === 'main'
         mark:
           type: point
-          opacity: 1
+          opacity:
+            expr: "datum.role === 'run' ? 0.4 : 1"
           shape:
             expr: datum.shape
           size:

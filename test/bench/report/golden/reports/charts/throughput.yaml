@@ -68,7 +68,7 @@ layer:
           tickCount: 5
     layer:
       - transform:
-          - filter: isValid(datum.y) && true
+          - filter: isValid(datum.y) && datum.role !== 'run'
         mark:
           type: bar
           size: 64.4
@@ -98,10 +98,11 @@ layer:
               tickCount: 5
             stack: null
       - transform:
-          - filter: isValid(datum.y) && datum.hasSign
+          - filter: isValid(datum.y) && (datum.hasSign || datum.role === 'run')
         mark:
           type: point
-          opacity: 1
+          opacity:
+            expr: "datum.role === 'run' ? 0.4 : 1"
           shape:
             expr: datum.shape
           size:
