@@ -137,7 +137,7 @@ function settingsIn({ title }: Spec): string {
   const text = lines.join(lines[0]?.includes(' · ') ? ' · ' : ' ').replaceAll(', · ', ', ');
   return text
     .replace(
-      /(?: ·)? (?:[?*×≥≤]|- not measured|Mean latency of a write:|delays:|dashed:|error bars:|An unreplicated|During |A red ◆|The lag was observed|A line of lag|Until a new leader|A read does not count|Of points that).*/,
+      /(?: ·)? (?:[?*×≥≤]|- not measured|Mean latency of a write:|delays:|dashed:|error bars:|An unreplicated|During |A red ◆|The lag was observed|A line of lag|Until a new leader|The new leader |A read does not count|Of points that).*/,
       '',
     )
     .replace(/(?<=\d,) (?=n\d=)/, '');
