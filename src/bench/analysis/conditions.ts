@@ -206,12 +206,15 @@ export function pickConditions(conditions: Conditions, isKept: (name: ConditionN
   return Object.fromEntries(names.map((name) => [name, conditions[name]]));
 }
 
-/** Returns a phrase for each condition that does not have its default. */
-export function describeConditions(conditions: Conditions): string[] {
+/**
+ * Returns a phrase for each condition that does not have its default.
+ * @param all the conditions of which these are a part; they decide whether a rate counts only writes
+ */
+export function describeConditions(conditions: Conditions, all = conditions): string[] {
   return CONDITION_NAMES.flatMap((name) => {
     const value = conditions[name];
     if (value == null || value === CONDITIONS[name].default) return [];
-    return CONDITIONS[name].phrase(value, conditions) ?? [];
+    return CONDITIONS[name].phrase(value, { ...conditions, used_keys: all.used_keys }) ?? [];
   });
 }
 

@@ -62,7 +62,7 @@ export function groupByDifferingConditions<Item extends Conditioned>(
   const differing = differingConditions(rows);
   const groups = Map.groupBy(rows, (row) => {
     const unlabelled = pickConditions(shownConditions(row), (name) => differing.includes(name) && !conditionsInLabel(row).includes(name));
-    return describeConditions(unlabelled).join(', ');
+    return describeConditions(unlabelled, row.conditions).join(', ');
   });
   groups.delete('');
   return groups;

@@ -1,4 +1,5 @@
 /** The words for conditions. test/e2e/processes/conditions.slow.test.ts tests that a run records them. */
+
 import { expect, test } from 'vitest';
 import { compareConditions } from '../../../src/bench/analysis/compare/conditions.ts';
 import {
@@ -10,7 +11,7 @@ import {
   describeConditions,
 } from '../../../src/bench/analysis/conditions.ts';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { sweepCaption } from '../../../src/bench/report/captions.ts';
+import { groupByDifferingConditions, sweepCaption } from '../../../src/bench/report/captions.ts';
 import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
 import { lossInForce } from '../../../src/cluster/model/settings-in-force.ts';
 import { makeBenchRun, makeRun, quorumSweep } from '../report/run-fixture.ts';
@@ -72,6 +73,11 @@ test('rows that used different numbers of keys ran under the same conditions, an
   });
   expect(sweepCaption(result.sweeps[0]!)).toBe('on 11 to 12 keys');
   expect(compareConditions([runWith({ used_keys: '11' })], [runWith({ used_keys: '12' })], ['quorum=1'])).toEqual([]);
+});
+
+test('a rate that tells rows apart counts writes if each write is read', () => {
+  const rows = ['10', '20'].map((rate) => ({ conditions: { rate, used_keys: '10', read_after: '0' } }));
+  expect([...groupByDifferingConditions(rows, () => []).keys()]).toEqual(['10 writes per second', '20 writes per second']);
 });
 
 test('a caption names the rows in which a follower was down', () => {

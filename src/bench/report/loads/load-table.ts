@@ -349,7 +349,7 @@ function stepLines(loads: readonly LabelledLoad[], inColumns: readonly Condition
     // The fraction of reads is worded together with their place.
     const isNamed = (name: ConditionName): boolean =>
       differing.includes(name) || (name === 'read_from' && differing.includes('read_share') && Number(shared.read_share) > 0);
-    const phrases = describeConditions(pickConditions(shared, isNamed));
+    const phrases = describeConditions(pickConditions(shared, isNamed), shared);
     return phrases.length === 0 ? [] : [{ step, text: phrases.join(', ') }];
   });
   return [...Map.groupBy(steps, ({ text }) => text)].map(([text, same]) =>
