@@ -24,7 +24,8 @@ export interface SentWrite {
 /** A step after the write, at its beginning. */
 export interface LaterStep {
   readonly title: string;
-  readonly isFrozen: boolean;
+  /** The time that the step gives the followers: 0 if the network is frozen, and infinite if it waits for them. */
+  readonly givenMs: Ms;
   /** How long the network has run since the write. */
   readonly ranMs: Ms;
   readonly canReceive: (follower: string) => boolean;
@@ -33,10 +34,17 @@ export interface LaterStep {
 interface Follower {
   readonly id: string;
   readonly delay: Distribution;
-  /** True if its delay is no longer than `givenMs`, or if the file has let the network run while the follower could receive the write. */
-  hadTime: boolean;
-  /** The last step at whose beginning it could still receive the write. */
+  /** The time that the file has given it, while it could receive the write. */
+  givenMs: Ms;
+  /** The last step at whose beginning it could still receive the write, or else the first one that gave it time. */
   lastStep: LaterStep | null;
+}
+
+/** Some distributions have no longest delay, so this fraction of the delays stands for all. */
+const NEARLY_ALL = 0.999;
+
+function hadTime({ delay, givenMs }: Follower): boolean {
+  return quantileOf(delay, NEARLY_ALL) <= givenMs;
 }
 
 export class LastWrite {
@@ -45,23 +53,18 @@ export class LastWrite {
 
   constructor(write: SentWrite) {
     this.#write = write;
-    this.#followers = [...write.delays].map(([id, delay]) => ({
-      id,
-      delay,
-      hadTime: quantileOf(delay, 1) <= write.givenMs,
-      lastStep: null,
-    }));
+    this.#followers = [...write.delays].map(([id, delay]) => ({ id, delay, givenMs: write.givenMs, lastStep: null }));
   }
 
   /** True if no later crash can come too late for this write. */
   get hadTime(): boolean {
-    return this.#followers.every(({ hadTime }) => hadTime);
+    return this.#followers.every(hadTime);
   }
 
   beforeStep(step: LaterStep): void {
     for (const follower of this.#followers.filter(({ id }) => step.canReceive(id))) {
-      follower.hadTime ||= !step.isFrozen;
-      follower.lastStep = step;
+      if (!follower.lastStep?.givenMs) follower.lastStep = step;
+      follower.givenMs += step.givenMs;
     }
   }
 
@@ -73,7 +76,7 @@ export class LastWrite {
     const { quorum, latencyMs, givenMs } = this.#write;
     const sources = this.#followers.filter(({ id }) => isSource(id));
     const [nearest] = sources.toSorted((a, b) => quantileOf(a.delay, 0.5) - quantileOf(b.delay, 0.5));
-    if (!nearest?.lastStep || sources.some(({ hadTime }) => hadTime)) return undefined;
+    if (!nearest?.lastStep || sources.some(hadTime)) return undefined;
     // The write can be lost only if its whole quorum can consist of other followers that are faster than every source.
     const atSourceMs = Math.min(...sources.map(({ delay }) => quantileOf(delay, 1)));
     const faster = this.#followers.filter(({ id, delay }) => !isSource(id) && quantileOf(delay, 0) < atSourceMs);
@@ -81,7 +84,7 @@ export class LastWrite {
     const { title: fault, ranMs } = nearest.lastStep;
     // The shortest delay of `0-1000` is 0, so the median stands for the delay.
     if (ranMs - givenMs > MAX_RUNNING_FRACTION * quantileOf(nearest.delay, 0.5)) return { fault, cause: 'network_ran', ms: ranMs };
-    const mayHaveArrived = givenMs > 0 && sources.some(({ delay }) => quantileOf(delay, 0) <= givenMs);
+    const mayHaveArrived = sources.some((source) => source.givenMs > 0 && quantileOf(source.delay, 0) <= source.givenMs);
     return quorum === 0 && !mayHaveArrived ? { fault, cause: 'slow_write', ms: latencyMs } : undefined;
   }
 }

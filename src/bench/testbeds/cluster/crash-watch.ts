@@ -32,7 +32,7 @@ export class CrashWatch {
   /** Call it when the network is frozen or runs as the step needs it. */
   beforeStep(context: AuditedRun, step: Step): void {
     const nowMs = context.nowMs();
-    const later = { title: step.title, isFrozen: isFrozenIn(context, step), canReceive: (id: string) => canReceive(context, id) };
+    const later = { title: step.title, givenMs: timeGivenBy(context, step), canReceive: (id: string) => canReceive(context, id) };
     for (const [tally, { write, acknowledgedMs }] of this.#watched) {
       write.beforeStep({ ...later, ranMs: nowMs - acknowledgedMs - frozenMsBetween(context.recorder.freezes, acknowledgedMs, nowMs) });
       if (write.hadTime) this.#watched.delete(tally);
@@ -45,4 +45,9 @@ export class CrashWatch {
     if (isReplaced) for (const [tally, { write }] of this.#watched) tally.lateCrash = write.lateCrash(isSource);
     this.#watched.clear();
   }
+}
+
+function timeGivenBy(context: AuditedRun, step: Step): Ms {
+  if (isFrozenIn(context, step)) return 0;
+  return step.kind === 'wait' && step.until === null ? step.withinMs : Number.POSITIVE_INFINITY;
 }

@@ -12,7 +12,7 @@ interface Crash {
   readonly givenMs?: number;
   /** The followers whose writes the new leader has. */
   readonly sources?: readonly string[];
-  /** The network runs in `wait`. After `kill ID` or `partition ID`, that node sends and receives nothing. */
+  /** The network runs in `wait`, which gives the followers all the time that they need, and in `wait MS`. After `kill ID` or `partition ID`, that node sends and receives nothing. */
   readonly steps?: readonly string[];
 }
 
@@ -28,8 +28,10 @@ function lateCrashOf({
   const write = new LastWrite({ quorum, latencyMs: 2, givenMs, delays: new Map(byId) });
   const away = new Set<string>();
   for (const title of [...steps, 'promote']) {
-    write.beforeStep({ title, isFrozen: title !== 'wait', ranMs, canReceive: (id) => !away.has('n1') && !away.has(id) });
-    away.add(title.split(' ')[1] ?? '');
+    const [verb, word] = title.split(' ');
+    const ofStep = verb === 'wait' ? Number(word ?? Number.POSITIVE_INFINITY) : 0;
+    write.beforeStep({ title, givenMs: ofStep, ranMs, canReceive: (id) => !away.has('n1') && !away.has(id) });
+    away.add(word ?? '');
   }
   const crash = write.lateCrash((id) => sources.includes(id));
   return crash === undefined ? 'no mark' : `${crash.cause} before ${crash.fault}`;
@@ -51,6 +53,9 @@ test.each<[string, Crash, string]>([
   ['a write may arrive within `read_after`', { delays: ['0-1000', '0-1000'], givenMs: 50, ranMs: 60 }, 'no mark'],
   ['after the whole delay, no crash is late', { givenMs: 100, ranMs: 500 }, 'no mark'],
   ['a wait gives the followers time', { ranMs: 50, steps: ['wait', 'kill n1'] }, 'no mark'],
+  ['a short one does not excuse the lateness before it', { ranMs: 50, steps: ['wait 1', 'kill n1'] }, 'network_ran before wait 1'],
+  ['two that last for the whole delay do', { ranMs: 50, steps: ['wait 60', 'wait 40', 'kill n1'] }, 'no mark'],
+  ['so does a long one, if delays have no end', { delays: ['exponential:20'], ranMs: 50, steps: ['wait 1000', 'kill n1'] }, 'no mark'],
   ['also after the crash of another follower', { ranMs: 50, steps: ['kill n3', 'wait', 'kill n1'], sources: ['n2'] }, 'no mark'],
   ['but not after that of the leader', { ranMs: 50, steps: ['kill n1', 'wait'] }, LATE],
   [

@@ -10,6 +10,7 @@ import type { ExperimentCluster } from '../../../../src/bench/testbeds/cluster/o
 import type { StepContext } from '../../../../src/bench/testbeds/cluster/step-context.ts';
 import { WriteAudit } from '../../../../src/bench/testbeds/cluster/write-audit.ts';
 import type { ClusterControl } from '../../../../src/cluster/faults/control.ts';
+import type { RuntimeSettings } from '../../../../src/cluster/spec/runtime-settings.ts';
 import type { NodeStatus, ReplicaStatus } from '../../../../src/store/api/api.ts';
 import { KvClient } from '../../../../src/store/client/kv-client.ts';
 import { FOLLOWS, STREAMS } from '../../../cluster/answers.ts';
@@ -32,7 +33,10 @@ async function run(text: string, script: Script, isClosed = false) {
   // The steps that are tested here inject no faults.
   const control = {
     leadership: { refresh: async () => undefined } as Partial<ClusterControl['leadership']>,
-    settings: { quorum: 1 } as Partial<ClusterControl['settings']>,
+    settings: { quorum: 1, current: { links: new Map() } as Partial<RuntimeSettings> as RuntimeSettings } as Partial<
+      ClusterControl['settings']
+    >,
+    faults: { unavailable: new Set<string>() } as Partial<ClusterControl['faults']>,
   } as Partial<ClusterControl> as ClusterControl;
   const context = {
     plan: plan.value,
