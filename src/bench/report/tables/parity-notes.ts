@@ -7,6 +7,7 @@
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';
 import { count, list } from '../../../lib/text.ts';
+import { readsOwnWrites } from '../../analysis/followers/late-reads.ts';
 import { isDisturbed, type Load, type Run } from '../../analysis/loads.ts';
 import { followersOf } from '../../analysis/rows/row-values.ts';
 import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -68,8 +69,11 @@ export function readDelayText(loads: readonly Load[]): string {
 /** What a follower lacked at the last acknowledgement, and in the end unless it caught up. A state that did not change is given once. */
 export type ParityCell = readonly string[];
 
-export function legendNotes(cells: readonly ParityCell[], isByPosition: boolean): string[] {
-  const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
+export function legendNotes(cells: readonly ParityCell[], loads: readonly Load[], isByPosition: boolean): string[] {
+  const orLate = loads.some(({ lastRow }) => readsOwnWrites(lastRow)) ? ', or only after the last read of the load' : '';
+  const unknown = isByPosition
+    ? 'the server did not report the position of this replica'
+    : `the data of the node could not be read${orLate}`;
   const [first, last] = cells.find(({ length }) => length === 2) ?? [];
   const notes = last === undefined ? [] : [`${first}→${last} means ${first} at first, and ${last} when kvctl stopped waiting`];
   return cells.flat().includes(UNKNOWN) ? [...notes, `${UNKNOWN} ${unknown}`] : notes;

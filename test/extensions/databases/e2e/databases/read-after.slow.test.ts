@@ -6,6 +6,8 @@ test('on Redis, reads before the delay are stale, and the later reading of the r
   requireEngine(context, 'redis');
   const [, afterDelay] = await expectStepAtDelay('redis');
   expect(afterDelay?.parity_at_last_ack.match).toBe(0);
+  // It counts from the last acknowledgement, and the replicas are read only after the last read.
+  expect(afterDelay?.settle_ms).toBeGreaterThanOrEqual(300);
 });
 
 test('only `remote_apply` lets a client read its own write at a standby that replays late', async (context) => {
