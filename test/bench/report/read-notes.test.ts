@@ -21,3 +21,9 @@ test.each<[string, Partial<ReadResult>, Partial<Workload>, string[]]>([
   const notes = readNotes({ ...result, sweeps: [{ ...SWEEP, workload, results: [{ ...row, conditions }] }] });
   expect(notes).toEqual(options.map((option) => expect.stringContaining(option)));
 });
+
+test('the reads of own writes that a failover has lost get no advice on keys', () => {
+  const reads = { ...ROW.reads!, successes: 8, stale: 0, without_value: 8, late: 0 };
+  const row = { ...ROW, reads, lost: 8, load: { ...ROW.load, has_actions: true } };
+  expect(readNotes({ ...result, sweeps: [{ ...SWEEP, results: [row] }] })).toEqual([expect.stringMatching(/^A read of a lost write/)]);
+});

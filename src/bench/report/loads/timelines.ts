@@ -152,10 +152,11 @@ function stripsOf(load: LabelledLoad, requests: readonly TimedRequest[], lag: Pe
   // Reads that all go to the leader get lanes only to show stale reads.
   if (load.conditions.read_from === AT_LEADER && stale === 0)
     return [...strips, { ...latency, heading: `${latency.heading} at the leader` }];
-  const heading = `Reads at each node; ${staleText(stale, countUnjudged(reads))} stale (◆), which missed an acknowledged write`;
+  const marks = marksInLoad('reads_stale', load);
+  const heading = `Reads at each node; ${withMarks(staleText(stale, countUnjudged(reads)), marks)} stale (◆), which missed an acknowledged write`;
   return [
     ...strips,
-    { name: 'reads', heading, signs: [{ bound: staleBound(countUnjudged(reads)) }] },
+    { name: 'reads', heading, signs: [marks, { bound: staleBound(countUnjudged(reads)) }] },
     { ...latency, heading: `${latency.heading}; their latency, in the colours of the nodes` },
   ];
 }

@@ -32,14 +32,19 @@ export function distortionNotes(result: RunResult & Pick<Run, 'runs'>): string[]
   if (result.runs !== undefined) return [...new Set(result.runs.flatMap(distortionNotes))].sort();
   const option = (name: string): string => (isScenario(result) ? `\`${name}\`` : `--${name}`);
   const rows = result.sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
-  const notes = [absentKeysNote, olderValuesNote, shortLoadNote, ownWritesNote].flatMap((noteOn) =>
+  const notes = [lostWritesNote, absentKeysNote, olderValuesNote, shortLoadNote, ownWritesNote].flatMap((noteOn) =>
     rows.flatMap((row) => noteOn(row) ?? []),
   );
   return [...new Set(notes)];
 }
 
+function lostWritesNote({ row }: RowWithWorkload): string | null {
+  if (!readsOwnWrites(row) || !row.lost || !isDisturbed(row.load)) return null;
+  return 'A read of a lost write counts as fresh, although its client has missed that write: read `lost` beside the stale reads.';
+}
+
 function absentKeysNote({ row: { reads, load }, option }: RowWithWorkload): string | null {
-  if (!reads?.without_value) return null;
+  if (!reads?.without_value || readsOwnWrites({ reads })) return null;
   if (load.filled_keys !== undefined) {
     const advice = `use fewer ${option('keys')}, or fill all with --initial-warmup`;
     return `The warm-up filled only ${load.filled_keys} keys, so reads of others found no value, and count as fresh: ${advice}.`;
