@@ -90,7 +90,7 @@ function modelPoints({ lines }: PlottedLines): Point[] {
   const rows = (lines[0]?.rows ?? []).map((row) => byPosition.get(row.x)?.find((each) => each.avg_latency_ms !== null) ?? row);
   // A database may keep a table row locked while a commit waits. `row_locks_ms` is the estimated wait for such locks.
   const withLocks = rows.map(({ x, row, model_ms: modelMs, row_locks_ms: locksMs }): Point => {
-    const found = locksMs === undefined ? null : { value: (modelMs ?? 0) + locksMs };
+    const found = locksMs === undefined || modelMs === null ? null : { value: modelMs + locksMs };
     return { line: '', measure: 'with row locks', role: 'model', x, row, found };
   });
   // The model has a gap where no write succeeded.

@@ -8,13 +8,14 @@ import { descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import { msRange } from '../format.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 
-/** A wait for row locks is mentioned if it exceeds this fraction of the latency that the delays predict. */
+/** A wait for row locks is mentioned if it exceeds this fraction of the latency that the delays predict, or else of the measured one. */
 const NOTABLE_WAIT = 0.05;
 
 export function explainRowLocks({ measured, result, name }: SweepFacts): string | null {
   // A commit at quorum 0 waits for no replica.
   const notable = measured.filter(
-    ({ quorum, row_locks_ms: waitMs = 0, model_ms: modelMs }) => quorum > 0 && modelMs !== null && waitMs > NOTABLE_WAIT * modelMs,
+    ({ quorum, row_locks_ms: waitMs = 0, model_ms: modelMs, avg_latency_ms: meanMs }) =>
+      quorum > 0 && waitMs > NOTABLE_WAIT * (modelMs ?? meanMs ?? 0),
   );
   if (notable.length === 0) return null;
   return (
