@@ -58,7 +58,10 @@ export type TermValue = number | string | AtLeast | UncertainWord | null;
 export type Lookup = (name: string, argument: number | null) => TermValue;
 
 export interface ThresholdJudgement {
-  /** Value of the left side, `>1483` if only a bound of it is known; null if one of the two sides has no value. */
+  /**
+   * Value of the left side, or of the right one if the left is only a number. It is `>1483` if only a bound of it is known, and null if
+   * one of the two sides has no value.
+   */
   readonly got: number | string | null;
   readonly isMet: boolean;
 }
@@ -159,7 +162,8 @@ export function judge({ comparison: { left, operator, right } }: Threshold, look
   const got = evaluate(left, lookup);
   const wanted = evaluate(right, lookup);
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
-  return { got: describeRange(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
+  const measured = left.type === 'Literal' ? wanted : got;
+  return { got: describeRange(measured), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
 }
 
 /** Judges `==` or `!=`. If `unreachable` may hide a `mismatch`, then neither `parity==mismatch` nor `parity!=mismatch` is met. */
