@@ -5,6 +5,7 @@
  * its `change` from a to b. The unit `share` is a fraction, which is shown in %. An *observation* is a difference that is only reported,
  * with both values.
  */
+
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { LimitResult } from '../analysis/compare/limits.ts';
 import { OBSERVED_METRICS, type ObservedDifference, type ObservedValue } from '../analysis/compare/observations.ts';
@@ -13,7 +14,7 @@ import { COMPARED_FRACTIONS, type MetricComparison } from '../analysis/compare/r
 import type { RowMetric } from '../analysis/metrics/row-metric.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
-import { valueText } from './metric-text.ts';
+import { valueText, withMarks } from './metric-text.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<MetricComparison>[] = [
@@ -172,7 +173,7 @@ function observedText(observed: ObservedValue | null, metric: RowMetric): string
   if (observed === null) return 'not measured';
 
   const bound = observed.bound && { side: observed.bound };
-  return valueText(metric, { value: observed.value, bound });
+  return withMarks(valueText(metric, { value: observed.value, bound }), { isUnreliable: observed.is_unreliable });
 }
 
 const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [

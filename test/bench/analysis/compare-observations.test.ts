@@ -19,6 +19,12 @@ function lag(ms: number, hasGaps = false): Figures {
 test.each<[string, Figures[], Figures[], string]>([
   ['lost writes', [{ lost: 0 }], [{ lost: 21 }], 'Lost writes at quorum=1: 0 in a, ≥21 in b.'],
   ['losses that one run did not count', [{}], [{ lost: 21 }], 'Lost writes at quorum=1: not measured in a, ≥21 in b.'],
+  [
+    'a count after a late crash',
+    [{ lost: 3, late_crash: { fault: 'kill n1', cause: 'network_ran', ms: 90 } }],
+    [{ lost: 21 }],
+    'Lost writes at quorum=1: ≥3 (?) in a, ≥21 in b.',
+  ],
   ['failed reads', [reads(50, 0, 0)], [reads(50, 10, 0)], 'Failed reads at quorum=1: 0 % in a, 20 % in b.'],
   ['stale reads of a series', [reads(10, 0, 0)], [reads(10, 0, 10), reads(30, 0, 0)], 'Stale reads at quorum=1: 0 % in a, 25 % in b.'],
   ['equal shares of other counts', [reads(10, 0, 1)], [reads(100, 0, 10)], ''],

@@ -7,7 +7,7 @@ import { greatestLag } from '../followers/lag.ts';
 import { hasLateCrash } from '../late-crash.ts';
 import { lostIn } from '../loads.ts';
 import type { Bound } from '../metrics/bound.ts';
-import { type Measurement, NO_REQUESTS, readCounts } from '../metrics/measurement.ts';
+import { doubtsOf, type Measurement, NO_REQUESTS, readCounts } from '../metrics/measurement.ts';
 import type { Observation } from '../metrics/noise.ts';
 import { type RowMetric, readMetric } from '../metrics/row-metric.ts';
 import { ROW_METRICS, rowMetric } from '../metrics/row-metrics.ts';
@@ -22,6 +22,8 @@ export const OBSERVED_METRICS: readonly RowMetric[] = [LOST_TOTAL, ...OBSERVED_R
 export interface ObservedValue {
   readonly value: number;
   readonly bound: Bound['side'] | null;
+  /** Present if the value has the mark `?`. */
+  readonly is_unreliable?: true;
 }
 
 export interface ObservedDifference {
@@ -79,7 +81,8 @@ export function isDifference({ a, b }: ObservedDifference): boolean {
 /** Pools one row of several runs: the counts of reads are added up, and the loss and the lag are the greatest of any run. */
 function pooledMeasurement(rows: readonly Row[]): Measurement {
   const peaks = rows.flatMap((row) => greatestLag(row.lag) ?? []);
-  return { ...NO_REQUESTS, ...readCounts(poolReads(rows)), lag: greatestLag(peaks), lost: greatestLoss(rows.map(lostIn)) };
+  const lost = greatestLoss(rows.map(lostIn));
+  return { ...NO_REQUESTS, ...readCounts(poolReads(rows)), lag: greatestLag(peaks), lost, doubts: rows.flatMap(doubtsOf) };
 }
 
 function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | undefined {
@@ -113,5 +116,5 @@ function toObservedDifference(
 
 function toObservedValue(measured: Observation | undefined): ObservedValue | null {
   if (measured === undefined) return null;
-  return { value: measured.value, bound: measured.bound?.side ?? null };
+  return { value: measured.value, bound: measured.bound?.side ?? null, ...(measured.isUnreliable && { is_unreliable: true }) };
 }
