@@ -6,7 +6,7 @@
  */
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { withSeparators } from './format.ts';
-import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
+import { rowsInRunOrder, type SweptRow, sweptColumn } from './sweep.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 type Reordering = NonNullable<Row['reordering']>;
@@ -45,7 +45,7 @@ export function reorderingTable(sweep: BenchResult): Table {
     value: ({ reordering }) => withSeparators(reordering[field]),
   });
   const columns = [
-    { ...sweptHeading(sweep), value: ({ value }: RowWithReordering) => value },
+    sweptColumn(sweep, (row: RowWithReordering) => row),
     column('messages', 'messages'),
     column('out of order', 'out_of_order'),
     column('values', 'values'),

@@ -15,7 +15,7 @@ import { bySettingParameter, CONDITIONS, readPlaceText } from '../analysis/condi
 import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, Row } from '../analysis/schemas/result-schema.ts';
 import { quorums } from './format.ts';
-import type { TableColumn } from './tables/table.ts';
+import type { ColumnDefinition } from './tables/table.ts';
 
 export type SweptRow = Row & {
   /** Position on the axis: a number if all values of the sweep are numbers, else a text. A delay is in ms. */
@@ -90,11 +90,12 @@ export function firstRowOf({ sweep, rows: [first] }: Load): SweptRow {
   return rowsInRunOrder(sweep)[sweep.results.indexOf(first)] as SweptRow;
 }
 
-/** Returns the heading of the first column of a sweep's tables. */
-export function sweptHeading(sweep: BenchResult): Pick<TableColumn, 'heading' | 'unit' | 'isNumber'> {
+/** Returns the first column of a sweep's tables. */
+export function sweptColumn<Entry>(sweep: BenchResult, rowOf: (entry: Entry) => Pick<Row, 'value'>): ColumnDefinition<Entry> {
   const { parameter } = sweep.sweep;
   const { noun, unit = '' } = PARAMETERS[parameter];
   return {
+    value: (entry) => withoutUnit(parameter, rowOf(entry).value),
     heading: parameter === 'quorum' ? 'quorum' : noun,
     unit,
     isNumber: rowsInRunOrder(sweep).every(({ x }) => typeof x === 'number'),

@@ -31,7 +31,7 @@ import { titles } from '../condensed-title.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
-import { hasCurve, seriesOf, sweptHeading } from '../sweep.ts';
+import { hasCurve, seriesOf, sweptColumn } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { lackingNotes, poolingNote } from '../tables/spread.ts';
 import {
@@ -301,7 +301,7 @@ function labelColumns(lines: readonly Line[], names: readonly ConditionName[], r
   if (sweep === undefined) return [];
   if (others.length === 0 && (hasCurve(sweep) || !isScenario(run))) {
     const unswept = names.filter((name) => name !== sweep.sweep.parameter);
-    return [{ ...sweptHeading(sweep), value: ({ load }) => load.row.value }, ...conditionColumns(unswept, lines)];
+    return [sweptColumn(sweep, ({ load }: Line) => load.row), ...conditionColumns(unswept, lines)];
   }
   const conditions = conditionColumns(names, lines);
   if (run.compares_engines) return [{ heading: 'store', value: ({ load }) => load.sweep.name }, ...conditions];

@@ -16,7 +16,7 @@ import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result
 import { conditionColumn } from '../captions.ts';
 import { signed } from '../format.ts';
 import { metricColumn } from '../metric-text.ts';
-import { rowsInAxisOrder, type SweptRow, sweptHeading } from '../sweep.ts';
+import { rowsInAxisOrder, type SweptRow, sweptColumn } from '../sweep.ts';
 import { correlationNotes } from './metric-notes.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';
 
@@ -103,7 +103,7 @@ function labelColumns(sweep: BenchResult): DetailsColumn[] {
     const label = conditionColumn(name, (row: DetailedRow) => shownConditions(row)[name]);
     return name === 'quorum' ? label : { ...label, priority: 'medium' };
   });
-  return [{ ...sweptHeading(sweep), value: ({ value }) => value }, ...columns];
+  return [sweptColumn(sweep, (row: DetailedRow) => row), ...columns];
 }
 
 function samplingCell({ floor_ms: drawn, model_ms: model }: DetailedRow): string | null {

@@ -18,7 +18,7 @@ import { followersOf, followersWith, isCompared } from '../../analysis/rows/row-
 import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { faultsAt } from '../../analysis/timeline.ts';
 import { ms } from '../format.ts';
-import { firstRowOf, isOneQuorumSweep, isSwept, nameRows, sweptHeading } from '../sweep.ts';
+import { firstRowOf, isOneQuorumSweep, isSwept, nameRows, sweptColumn } from '../sweep.ts';
 import {
   accuracyNotes,
   areInSync,
@@ -162,7 +162,7 @@ function tableOfLines(run: Run, all: readonly Load[], layout: ParityLayout): Tit
   ];
   const outcome = closingNotes(run, steps);
   const notes = [
-    ...legendNotes(cells, isByPosition),
+    ...legendNotes(cells, loads, isByPosition),
     ...accuracyNotes(loads, isByPosition),
     ...remarks,
     ...notComparedNotes(run),
@@ -220,7 +220,7 @@ function reachedOnlySome({ settled }: Load): boolean {
 function labelColumn(loads: readonly Load[]): LoadColumn {
   const sweep = loads[0]?.sweep;
   if (sweep === undefined || !isOneSweep(loads)) return { heading: 'load', value: ({ name }) => name };
-  return { ...sweptHeading(sweep), value: (load) => firstRowOf(load).value };
+  return sweptColumn(sweep, firstRowOf);
 }
 
 /** Explains the load with the fewest followers in sync; null unless some lagged at its last acknowledgement, and then caught up. */

@@ -9,7 +9,7 @@ import type { BenchResult, ReadResult, Row, RunResult } from '../../analysis/sch
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import { latencyCell } from '../format.ts';
 import { metricColumn } from '../metric-text.ts';
-import { sweptHeading } from '../sweep.ts';
+import { sweptColumn } from '../sweep.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
@@ -78,7 +78,7 @@ function readsByNode(row: Row): NodeReads[] {
 function labelColumn(sweeps: readonly BenchResult[]): ReadsColumn {
   const [first] = sweeps;
   if (first === undefined || sweeps.length > 1) return { heading: 'load', value: ({ row }) => row.row };
-  return { ...sweptHeading(first), value: ({ row }) => row.value };
+  return sweptColumn(first, ({ row }) => row);
 }
 
 function percentileColumn(field: keyof typeof LATENCY_PERCENTILES): ReadsColumn {
