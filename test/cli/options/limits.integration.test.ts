@@ -10,14 +10,14 @@ import { runHere } from '../here.ts';
 const home = sharedHome();
 
 test.each([
-  { option: '--expect', exitCode: 99, warns: false },
-  { option: '--fail-on', exitCode: 0, warns: true },
-])('$option "p(95)<20" exits with $exitCode for writes of 30 ms', async ({ option, exitCode, warns }) => {
+  { option: '--expect', exitCode: 0, warns: false },
+  { option: '--fail-on', exitCode: 99, warns: true },
+])('$option "p(95)<20s" exits with $exitCode for writes of 30 ms', async ({ option, exitCode, warns }) => {
   await using cluster = await startHere({ followers: 1, quorum: 1 });
   const words = ['bench', '--leader', cluster.leader.url, '--delay', '30', '--writes', '5', '--out', join(home.path, option.slice(2))];
-  const ran = await runHere(home, [...words, '-q', option, 'p(95)<20'], { env: { KVCTL_WARM_UP_WRITES: '1', KVCTL_TOKEN: TOKEN } });
+  const ran = await runHere(home, [...words, '-q', option, 'p(95)<20s'], { env: { KVCTL_WARM_UP_WRITES: '1', KVCTL_TOKEN: TOKEN } });
   expect(ran.exitCode, ran.stderr).toBe(exitCode);
-  expect(/slow or failed writes pass\. For the opposite, use --expect ['"]p\(95\)<20['"]/.test(ran.stderr)).toBe(warns);
+  expect(/slow or failed writes pass\. For the opposite, use --expect ['"]p\(95\)<20s['"]/.test(ran.stderr)).toBe(warns);
 });
 
 test('--ping names the host of each follower, and warns about loss even with -q', async () => {
