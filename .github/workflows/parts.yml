@@ -34,7 +34,7 @@ jobs:
         part: ${{ fromJSON(needs.list.outputs.parts) }}
     # Later versions confine MariaDB with AppArmor, so that it cannot use the directories of the tests.
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: ${{ matrix.part == 'benchmarks' && 120 || 60 }}
     steps:
       - uses: actions/checkout@v5
         with:
