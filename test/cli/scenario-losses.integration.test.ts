@@ -141,6 +141,16 @@ test.each(['put: { key: a, value: 1 }', 'del: { key: a }', 'stale-reads: { write
   },
 );
 
+test.each([
+  { quorum: 0, exitCode: 5, crash: { fault: 'kill n1', cause: 'network_ran' } },
+  { quorum: 2, exitCode: 0, crash: undefined },
+])('a `put` excuses the late freeze of a load only if it waits for followers: quorum $quorum', async ({ quorum, exitCode, crash }) => {
+  const writes = ['{ name: first, load: { writes: 3 } }', `put: { key: a, value: 1, quorum: ${quorum} }`];
+  const steps = ['network: { delay: 0.001 }', ...writes, 'kill: n1', 'promote: { node: n2, force: true }'];
+  const { result } = await run(steps, 'expect: { first: [lost<5] }', exitCode);
+  expect(result.sweeps[0]?.results[0]?.late_crash).toEqual(crash && expect.objectContaining(crash));
+});
+
 test('`lost` counts what later steps lose, and is exact in the expectations and in the CSV file', async () => {
   const steps = ['partition: n1', 'load: { writes: 20 }', 'kill: n1', 'promote: { node: n2, force: true }'];
   const { result, home, folder } = await run(steps, 'expect: { all: [lost==0, lost==20, lost/ok==1] }', 99);

@@ -24,7 +24,7 @@ export interface SentWrite {
 /** A step after the write, at its beginning. */
 export interface LaterStep {
   readonly title: string;
-  /** The time that the step gives the followers: 0 if the network is frozen, and infinite if it waits for them. */
+  /** The time that the step gives the followers: 0 if it waits for none of them, and infinite if it waits until they respond. */
   readonly givenMs: Ms;
   /** How long the network has run since the write. */
   readonly ranMs: Ms;

@@ -49,5 +49,7 @@ export class CrashWatch {
 
 function timeGivenBy(context: AuditedRun, step: Step): Ms {
   if (isFrozenIn(context, step)) return 0;
+  // The network runs in such a write, but the write waits for no follower.
+  if ((step.kind === 'put' || step.kind === 'del') && (step.quorum ?? context.control.settings.quorum) === 0) return 0;
   return step.kind === 'wait' && step.until === null ? step.withinMs : Number.POSITIVE_INFINITY;
 }
