@@ -47,6 +47,11 @@ function hadTime({ delay, givenMs }: Follower): boolean {
   return quantileOf(delay, NEARLY_ALL) <= givenMs;
 }
 
+/** The shortest delay of `0-1000` is 0, so the median stands for the delay. */
+function negligibleMs({ delay }: Follower): Ms {
+  return MAX_RUNNING_FRACTION * quantileOf(delay, 0.5);
+}
+
 export class LastWrite {
   readonly #write: SentWrite;
   readonly #followers: readonly Follower[];
@@ -82,9 +87,8 @@ export class LastWrite {
     const faster = this.#followers.filter(({ id, delay }) => !isSource(id) && quantileOf(delay, 0) < atSourceMs);
     if (faster.length < quorum) return undefined;
     const { title: fault, ranMs } = nearest.lastStep;
-    // The shortest delay of `0-1000` is 0, so the median stands for the delay.
-    if (ranMs - givenMs > MAX_RUNNING_FRACTION * quantileOf(nearest.delay, 0.5)) return { fault, cause: 'network_ran', ms: ranMs };
-    const mayHaveArrived = sources.some((source) => source.givenMs > 0 && quantileOf(source.delay, 0) <= source.givenMs);
+    if (ranMs - givenMs > negligibleMs(nearest)) return { fault, cause: 'network_ran', ms: ranMs };
+    const mayHaveArrived = sources.some((source) => source.givenMs >= Math.max(negligibleMs(source), quantileOf(source.delay, 0)));
     return quorum === 0 && !mayHaveArrived ? { fault, cause: 'slow_write', ms: latencyMs } : undefined;
   }
 }

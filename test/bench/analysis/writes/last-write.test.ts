@@ -51,6 +51,7 @@ test.each<[string, Crash, string]>([
   ['the time of `read_after` is no lateness', { givenMs: 50, ranMs: 60 }, UNLESS_LOST],
   ['any further time is', { givenMs: 50, ranMs: 61 }, LATE],
   ['a write may arrive within `read_after`', { delays: ['0-1000', '0-1000'], givenMs: 50, ranMs: 60 }, 'no mark'],
+  ['but hardly within 1 ms', { delays: ['0-1000', '0-1000'], steps: ['wait 1', 'kill n1'] }, 'slow_write before wait 1'],
   ['after the whole delay, no crash is late', { givenMs: 100, ranMs: 500 }, 'no mark'],
   ['a wait gives the followers time', { ranMs: 50, steps: ['wait', 'kill n1'] }, 'no mark'],
   ['a short one does not excuse the lateness before it', { ranMs: 50, steps: ['wait 1', 'kill n1'] }, 'network_ran before wait 1'],
