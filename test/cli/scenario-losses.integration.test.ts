@@ -172,10 +172,10 @@ test('a lower bound of `lost` meets only the thresholds that every greater count
     'parity',
     '{ load: { rate: 20, duration: 2s, keys: 1 }, during: [{ at: 0ms, promote: { node: n2, force: true } }] }',
   ];
-  const { result } = await run(steps, 'expect: { first: [lost==0, lost>=0] }', 99);
+  const { result } = await run(steps, 'expect: { first: [lost==0, lost>=0, 0<=lost, -1<lost] }', 99);
   expect(result.expectations.filter(({ step }) => step === 'first')).toMatchObject([
     { got: 0, bound: 'lower', is_met: false, is_undecided: true },
-    { got: 0, bound: 'lower', is_met: true },
+    ...Array(3).fill({ got: 0, bound: 'lower', is_met: true }),
   ]);
 }, 60_000);
 

@@ -1,7 +1,7 @@
 /** Turns a threshold of a plan and the measured data into the result that summary.json stores. */
 import { boundSideOfMetric, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
-import { isUndecided, judge, termNamed, termsIn } from '../analysis/metrics/threshold.ts';
+import { isUndecided, judge, measuredSide, termNamed, termsIn } from '../analysis/metrics/threshold.ts';
 import type { ExpectationResult } from '../analysis/schemas/result-schema.ts';
 import type { Expectation, ExperimentPlan } from '../plan/plan.ts';
 
@@ -11,8 +11,8 @@ export function judgeThreshold<Data>({ subject, threshold }: Expectation, metric
   const { got, isMet } = judge(threshold, lookup);
   const bound = got === null ? undefined : boundSideOfMetric(threshold, metrics, data);
   // `judge` words a lower bound as `>3`, which would be wrong for a count of at least 3. So the count is stored, with `bound` beside it.
-  const { left } = threshold.comparison;
-  const count = left.type === 'Identifier' && termNamed(metrics, left.name)?.covers === 'lost_writes' ? lookup(left.name, null) : null;
+  const side = measuredSide(threshold.comparison);
+  const count = side.type === 'Identifier' && termNamed(metrics, side.name)?.covers === 'lost_writes' ? lookup(side.name, null) : null;
   const isCountBound = bound !== undefined && typeof count === 'object' && count !== null && 'atLeast' in count;
   return {
     step: subject,

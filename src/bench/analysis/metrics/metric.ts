@@ -6,7 +6,7 @@
 import type { ParityColumn, Row } from '../schemas/result-schema.ts';
 import type { FindingKind } from '../verdict/finding.ts';
 import type { Bound } from './bound.ts';
-import { judge, type Lookup, type TermValue, type Threshold, type ThresholdTerm, termNamed, termsIn } from './threshold.ts';
+import { judge, type Lookup, measuredSide, type TermValue, type Threshold, type ThresholdTerm, termNamed, termsIn } from './threshold.ts';
 
 /** `Data` is what a step has measured. */
 export interface Metric<Data = never> extends ThresholdTerm {
@@ -82,14 +82,15 @@ export function lookupOf<Data>(metrics: readonly Metric<Data>[], data: Data): Lo
 }
 
 /**
- * For `lost<5`, returns `lower` if the measured `lost` is only a lower bound. Undefined if it is exact, or if the left side is a formula.
+ * For `lost<5`, returns `lower` if the measured `lost` is only a lower bound. Undefined if it is exact, or if it stands in a formula.
  */
 export function boundSideOfMetric<Data>(
-  { comparison: { left } }: Threshold,
+  { comparison }: Threshold,
   metrics: readonly Metric<Data>[],
   data: Data,
 ): Bound['side'] | undefined {
-  return left.type === 'Identifier' ? termNamed(metrics, left.name)?.bound?.(data)?.side : undefined;
+  const side = measuredSide(comparison);
+  return side.type === 'Identifier' ? termNamed(metrics, side.name)?.bound?.(data)?.side : undefined;
 }
 
 /**

@@ -58,10 +58,7 @@ export type TermValue = number | string | AtLeast | UncertainWord | null;
 export type Lookup = (name: string, argument: number | null) => TermValue;
 
 export interface ThresholdJudgement {
-  /**
-   * Value of the left side, or of the right one if the left is only a number. It is `>1483` if only a bound of it is known, and null if
-   * one of the two sides has no value.
-   */
+  /** Value of the `measuredSide`. It is `>1483` if only a bound of it is known, and null if one of the two sides has no value. */
   readonly got: number | string | null;
   readonly isMet: boolean;
 }
@@ -156,13 +153,19 @@ export function splitCall({ callee, arguments: given }: Extract<Expression, { re
   return { name: callee.type === 'Identifier' ? callee.name : '', argument: argument?.type === 'SpreadElement' ? undefined : argument };
 }
 
-export function judge({ comparison: { left, operator, right } }: Threshold, lookup: Lookup): ThresholdJudgement {
+/** Returns the side whose value a result shows: the left one, unless it names no metric, as in `5000>mean`. */
+export function measuredSide({ left, right }: ComparisonNode): Expression {
+  return namesIn(left).length === 0 ? right : left;
+}
+
+export function judge({ comparison }: Threshold, lookup: Lookup): ThresholdJudgement {
+  const { left, operator, right } = comparison;
   const measuredWord = left.type === 'Identifier' ? asWord(lookup(left.name, null)) : null;
   if (measuredWord !== null) return judgeWord(measuredWord, operator, nameOf(right));
   const got = evaluate(left, lookup);
   const wanted = evaluate(right, lookup);
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
-  const measured = left.type === 'Literal' ? wanted : got;
+  const measured = measuredSide(comparison) === left ? got : wanted;
   return { got: describeRange(measured), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
 }
 
