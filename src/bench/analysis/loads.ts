@@ -34,6 +34,8 @@ export interface Load extends LoadFacts {
   readonly after: readonly StepResult[];
   /** Its phases and outages; undefined if nothing happened during the load. */
   readonly timeline: Timeline | undefined;
+  /** In a series, each row of a split load counts as a load. The last one can also lose the acknowledged writes of the others. */
+  readonly earlierWrites?: number;
 }
 
 /** A result with its loads, in the order in which they ran. Only the result is stored. */

@@ -12,7 +12,7 @@ import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { explainGot, provesNothing, resolveThreshold, worstNodeOf } from '../analysis/verdict/run-verdict.ts';
 import { isResponse, statedExpectations } from '../analysis/verdict/step-checks.ts';
 import type { Block, TonedLine } from './document.ts';
-import { gotText } from './got.ts';
+import { gotText, marksOfGot } from './got.ts';
 
 /** A line of a series names at most this many values that are no numbers. */
 const MAX_WORDS = 2;
@@ -93,7 +93,9 @@ function metLines(ofThreshold: readonly Outcomes[], size: number): TonedLine[] {
   return [...Map.groupBy(ofThreshold.filter(isMet), (outcomes) => outcomes.some(isVoid))].map(([areVoid, subjects]) => {
     const [first] = subjects as [Outcomes];
     const [{ outcome, run }] = first;
-    const where = subjects.length === 1 ? withSubject(outcome, `got ${rangeOf(first, gotText)}`) : countSubjects(subjects, run);
+    const what = subjects.length === 1 ? withSubject(outcome, `got ${rangeOf(first, gotText)}`) : countSubjects(subjects, run);
+    const fewestRuns = Math.min(...subjects.map(({ length }) => length));
+    const where = fewestRuns < size ? `${what}, judged in ${fewestRuns} of ${size} runs` : what;
     if (!areVoid) return { text: `✓ ${outcome.threshold} (${where})`, tone: 'good' };
     const voidRuns = new Set(subjects.flat().flatMap((each) => (isVoid(each) ? each.run : []))).size;
     return {
@@ -121,14 +123,18 @@ function explainMiss(missed: ExpectationResult, run: Run): string {
   return explainGot(missed, run, gotText(missed, run) + (node === undefined ? '' : ` at ${node}`));
 }
 
-/** Words the lowest and the highest number of the runs, and each other value, such as a word. */
+/**
+ * Words the lowest and the highest number of the runs, and each other value, such as a word. Numbers with a bound or a mark have a range
+ * of their own, because a range shows only the marks of its ends.
+ */
 function rangeOf(outcomes: readonly Judged[], textOf: (outcome: ExpectationResult, run: Run) => string): string {
   const { numbers = [], others = [] } = Object.groupBy(outcomes, ({ outcome }) => (typeof outcome.got === 'number' ? 'numbers' : 'others'));
   const textsOf = (some: readonly Judged[]): string[] => [...new Set(some.map(({ outcome, run }) => textOf(outcome, run)))];
   const ascending = numbers.toSorted((a, b) => Number(a.outcome.got) - Number(b.outcome.got));
-  const range = textsOf([...ascending.slice(0, 1), ...ascending.slice(-1)]).join(' to ');
+  const byMarks = Map.groupBy(ascending, ({ outcome, run }) => JSON.stringify([outcome.bound, marksOfGot(outcome, run)]));
+  const ranges = [...byMarks.values()].map((same) => textsOf([...same.slice(0, 1), ...same.slice(-1)]).join(' to '));
   const words = textsOf(others).sort();
-  return [...(range === '' ? [] : [range]), ...words.slice(0, MAX_WORDS), ...(words.length > MAX_WORDS ? ['others'] : [])].join(' or ');
+  return [...ranges, ...words.slice(0, MAX_WORDS), ...(words.length > MAX_WORDS ? ['others'] : [])].join(' or ');
 }
 
 function withSubject({ step }: ExpectationResult, text: string): string {

@@ -80,6 +80,38 @@ test('the first metric has its interval and its extreme runs, and no end that it
   expect(reportMarkdown(document, true)).not.toContain('±');
 });
 
+test('the table, the headline and the CSV file count the writes that a later step has lost', () => {
+  const runs = [8, 12].map((lost, seed) => {
+    const none = { lost: 0, is_exact: true };
+    const losses = { lost, lost_unprotected: lost, lost_writes: { own: none, later: { lost, is_exact: true }, of_earlier_rows: none } };
+    const { result } = makeRun({ sweeps: [singleLoad('w', { ...SMALL, values: ['1'], seed, override: () => losses })], expectations: [] });
+    return { ...result, seed, lost_writes: { acknowledged: 20, lost, is_exact: true, after: [] } };
+  });
+  const named = runs.map((run) => ({ ...run, metrics: ['lost'] }));
+  expect(cellsOf(documentOf(named))).toEqual(['load | lost | 95 % from | 95 % to | lowest run | highest run', 'w | 10 | 0 | 20 | 8 | 12']);
+  expect(documentOf(named).headline.reason).toBe('Lost writes: 10.');
+  expect(cellsOf(documentOf(runs))).toEqual([expect.stringMatching(/^load \| lost \| mean /), expect.stringMatching(/^w \| 10 \| /)]);
+  expect(seriesRows(poolRuns(named))).toMatchObject([{ lost: 20, lost_pooled: 10, lower_bounds: '' }]);
+});
+
+test('only the last row of a split load has the values of its end, and it can lose the writes of all rows', () => {
+  const runs = [30, 39].map((lost, seed) => {
+    const run = losing(lost, seed);
+    const [first, last] = run.sweeps[0]!.results as [Row, Row];
+    const { lost: _, lost_writes: losses, ...uncounted } = first;
+    const results = [uncounted, { ...last, lost, lost_writes: losses! }].map((row) => ({ ...row, load: { ...row.load, name: 's' } }));
+    const parity = run.parity.filter(({ step }) => step === last.row).map((each) => ({ ...each, step: 's' }));
+    return { ...run, metrics: ['lost', 'level'], parity, sweeps: [{ ...run.sweeps[0]!, is_split: true, results }] };
+  });
+  const document = documentOf(runs);
+  expect(cellsOf(document).slice(1)).toEqual([
+    expect.stringMatching(/^s quorum=1 \| 1( \| -){6}$/),
+    expect.stringMatching(/^s quorum=2 \| 2 \| 34\.5 \| 0 \| 40 \| 30 \| 39 \| \d$/),
+  ]);
+  expect(document.headline.reason).toBe('Lost writes: 34.5 in "s quorum=2".');
+  expect(seriesRows(poolRuns(runs)).map(({ followers }) => followers)).toEqual([null, 2]);
+});
+
 test('one lost write in many runs does not appear as 0, and the bound of one run stays', () => {
   const clean = losing(0, 1);
   const document = documentOf([losing(1, 0, false), ...Array<RunResult>(249).fill(clean)]);
@@ -124,6 +156,28 @@ describe('the expectations', () => {
       'not as expected: 1 of 2 expectations is not met',
     ]);
     expect(reportMarkdown(document, false)).not.toContain('It is fast.');
+  });
+
+  test('keep the bound of a run between the lowest and the highest', () => {
+    const runs = [2, 5, 9].map((got, seed) => {
+      const outcome = { step: 's quorum=1', threshold: 'lost==0', got, is_met: false, ...(got === 5 && { bound: 'lower' as const }) };
+      return scenario(seed, { expectations: [outcome] });
+    });
+    expect(linesOf(documentOf(runs))).toEqual(['✗ lost==0 (s quorum=1: missed in 3 of 3 runs, got 2 to 9 or ≥5)']);
+  });
+
+  test('say if a run has not judged them', () => {
+    const [whole, cut] = judged([90, 80]) as [RunResult, RunResult];
+    expect(linesOf(documentOf([whole, { ...cut, verdict: 'interrupted', expectations: [] }]))).toEqual([
+      '✓ mean<100 (s quorum=1: got 90.0 ms, judged in 1 of 2 runs)',
+      '✓ failed==0 (2 rows, judged in 1 of 2 runs)',
+    ]);
+  });
+
+  test.each(['5000>mean', '-1<mean', '2*2500>mean'])('have the unit and the mark of the metric in `%s`', (threshold) => {
+    const expectations = [{ step: 's quorum=1', threshold, got: 80, is_met: true }];
+    const run = scenario(1, { expectations }, { override: () => reliabilityOf([{ code: 'machine_busy' }]) });
+    expect(linesOf(documentOf([run, run]))).toEqual([expect.stringContaining('got 80.0 ms (?)')]);
   });
 
   test('are followed by the claim if every run has passed', () => {
@@ -176,6 +230,8 @@ test('the CSV file keeps its sums, and each named metric appends three columns',
     ['lost_low', 0],
     ['lost_high', 20],
   ]);
+  const [bounded] = seriesRows(poolRuns([losing(3, 0, false), losing(4, 1)]));
+  expect(bounded?.lower_bounds).toBe('lost lost_pooled lost_low lost_high');
 });
 
 describe('the order of the runs changes no table and no headline', () => {

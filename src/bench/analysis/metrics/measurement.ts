@@ -40,7 +40,7 @@ export interface Measurement extends RequestCounts, Partial<OfPhase> {
   readonly requestsPerS?: number | null;
   /** For the metrics that only a whole row has. */
   readonly wholeRow?: (RowValues & Partial<Row>) | undefined;
-  readonly load?: Pick<Load, 'atLastAck' | 'settled'> & Partial<Pick<Load, 'rows'>>;
+  readonly load?: Pick<Load, 'atLastAck' | 'settled' | 'earlierWrites'> & Partial<Pick<Load, 'rows'>>;
 }
 
 /** What the entry of a metric finds in one measurement. */

@@ -5,14 +5,14 @@
  */
 
 import { reasonsForMarks } from '../../analysis/late-crash.ts';
-import { withLoads } from '../../analysis/loads.ts';
-import { type MetricValue, toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { allLostOf, withLoads } from '../../analysis/loads.ts';
+import { type Measurement, type MetricValue, toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { namedRowMetrics, ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 import { labelledLoads } from '../loads/labels.ts';
-import { comparedMeasurement } from '../loads/load-charts.ts';
+import { wholeMeasurement } from '../loads/load-measurements.ts';
 import { asOneRun } from '../loads/series-run.ts';
 import { parityOfRuns, type RepeatedParity } from '../tables/parity-table.ts';
 
@@ -40,33 +40,46 @@ function ofAllRuns(metric: RowMetric, found: MetricValue | null): MetricValue | 
   return metric.unit === 'count' ? { ...found, value: numbers.reduce((sum, each) => sum + each, 0) } : found;
 }
 
-/** Returns for each row three fields for each metric that the scenario names: the value that the report shows, and its interval. */
-function namedFields([first, ...others]: readonly RunResult[]): Map<string, Record<string, unknown>> {
+type Values = ReadonlyMap<string, MetricValue | null>;
+
+/** Returns for each row three columns for each metric that the scenario names: the value that the report shows, and its interval. */
+function namedValues([first, ...others]: readonly RunResult[]): Map<string, Values> {
   if (first?.metrics === undefined) return new Map();
   const entries = labelledLoads(asOneRun([first, ...others], first)).map((load) => {
-    const measurement = comparedMeasurement(load);
-    const fields = namedRowMetrics(first).flatMap((metric) => {
-      const { value = null, interval } = readMetric(metric, measurement) ?? {};
-      const ends = { pooled: value, low: interval?.[0] ?? null, high: interval?.[1] ?? null };
-      return Object.entries(ends).map(([suffix, each]) => [`${metric.names[0]}_${suffix}`, each] as const);
+    const measurement = wholeMeasurement(load);
+    const columns = namedRowMetrics(first).flatMap((metric) => {
+      const found = readMetric(metric, measurement);
+      const [low = null, high = null] = found?.interval?.map((value) => ({ value, bound: found.bound })) ?? [];
+      return Object.entries({ pooled: found, low, high }).map(([suffix, each]) => [`${metric.names[0]}_${suffix}`, each] as const);
     });
-    return [load.row.row, Object.fromEntries(fields)] as const;
+    return [load.row.row, new Map(columns)] as const;
   });
   return new Map(entries);
 }
 
+/** The column `lost` has all lost writes of a load, as in the file of one run. Until the run has settled that count, it is a lower bound. */
+function withAllLost(measurement: Measurement): Measurement {
+  const { lost, wholeRow, runs } = measurement;
+  const all = (wholeRow && allLostOf(wholeRow)) ?? (lost && { ...lost, is_exact: false });
+  return { ...measurement, lost: all, runs: runs?.map(withAllLost) };
+}
+
 export function seriesSpread({ rows, results }: PooledRuns): Spread[] {
   const parity = parityOfRuns(results.flatMap((result) => withLoads(result).loads));
-  const named = namedFields(results);
+  const named = namedValues(results);
+  // The parity of a split load belongs to its last row.
+  const lastRows = new Map(rows.map(({ name, row }) => [row?.load.name ?? name, name]));
+  const parityByRow = new Map([...parity].map(([load, ofRuns]) => [lastRows.get(load), ofRuns]));
   return rows.map((pooled) => {
     // `row` has the values of a sweep. It is undefined for a level of PostgreSQL's `synchronous_commit`, which belongs to no sweep.
-    const measurement = pooled.row && toMeasurement(pooled.row);
-    const values = new Map(
-      COLUMNS.map(([column, metric]) => [column, measurement ? ofAllRuns(metric, readMetric(metric, measurement)) : null]),
-    );
-    const placed = placedFields(pooled, values, parity.get(pooled.name));
+    const measurement = pooled.row && withAllLost(toMeasurement(pooled.row));
+    const values: Values = new Map([
+      ...COLUMNS.map(([column, metric]) => [column, measurement ? ofAllRuns(metric, readMetric(metric, measurement)) : null] as const),
+      ...(named.get(pooled.name) ?? []),
+    ]);
+    const placed = placedFields(pooled, values, parityByRow.get(pooled.name));
     const others = [...values].filter(([column]) => !(column in placed)).map(([column, found]) => [column, found?.value ?? null] as const);
-    return { ...placed, means_ms: pooled.meansMs, ...Object.fromEntries(others), ...named.get(pooled.name) };
+    return { ...placed, means_ms: pooled.meansMs, ...Object.fromEntries(others) };
   });
 }
 
@@ -82,7 +95,7 @@ export function seriesColumns(): string[] {
 }
 
 /** Returns the fields whose positions never change. The columns of all other metrics follow them. */
-function placedFields(pooled: PooledRow, values: ReadonlyMap<string, MetricValue | null>, parity: RepeatedParity | undefined) {
+function placedFields(pooled: PooledRow, values: Values, parity: RepeatedParity | undefined) {
   const { name, meansMs, writes, row, staleInterval } = pooled;
   const hasMeans = meansMs.length > 0;
   const numberIn = (column: string): number | null => (values.get(column)?.value as number | undefined) ?? null;

@@ -11,8 +11,12 @@ import { crossedSteps, withoutCrossedSteps } from '../loads/matrix.ts';
 import { explainStaleSteps, staleFailures } from '../loads/stale-reads.ts';
 import { explainMetric, explainTotal, type PlacedValue, placeOf } from './by-row.ts';
 
+/** In a series, a row of a split load is left out if it has no value, because a later row has that of the whole load. */
 export function valuesOfLoads(metric: RowMetric, loads: readonly LabelledLoad[]): PlacedValue[] {
-  return loads.map((load) => ({ place: placeOf(load), found: readMetric(metric, wholeMeasurement(load)) }));
+  return loads.flatMap((load, index) => {
+    const found = readMetric(metric, wholeMeasurement(load));
+    return found === null && loads[index + 1]?.name === load.name ? [] : { place: placeOf(load), found };
+  });
 }
 
 /**

@@ -68,7 +68,7 @@ const METHOD: Terms = {
   Model: 'the latency that the delays predict: the mean of the k-th smallest of N delays, one per follower.',
 };
 
-const SPLIT_NOTE = 'If a load has several rows, the last one has its lost writes and its dropped requests.';
+const SPLIT_NOTE = 'If a load has several rows, the last one has its lost writes, its dropped requests and its parity.';
 
 /** A series that ended before its first run has only its verdict. */
 const EMPTY = { title: 'Series', headline: headlineFrom([]), summary: [], circumstances: [], sections: [] } as const;

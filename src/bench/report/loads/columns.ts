@@ -83,7 +83,7 @@ const PLANNED: readonly LoadColumn[] = [
   planned('n', { ...MINOR, isShown: ({ loads }) => loads.filter(hasWrites).some(needsCountOfWrites) }),
   planned('failed', { isShown: ({ exposure }) => exposure.failed }),
   planned('unreplicated', { isShown: ({ lines }) => lines.some(({ unreplicated }) => unreplicated) }),
-  planned('lost', { isShown: ({ exposure }) => exposure.lost }),
+  planned('lost', { isShown: ({ exposure, lines }) => exposure.lost || lines.some(hasLost) }),
   { ...LOST_LATER, isShown: ({ lines }) => lines.some(hasLostLater) },
   {
     heading: GAP.heading,
@@ -142,7 +142,7 @@ const PLANNED: readonly LoadColumn[] = [
 
 /** The cell of a phase is empty if only a whole load has a value. */
 function columnOf(metric: RowMetric, measurementOf = (line: Line): Line => line): LoadColumn {
-  const read = (line: Line): MetricValue | null => readMetric(metric, { ...measurementOf(line), runs: line.runs?.map(measurementOf) });
+  const read = (line: Line): MetricValue | null => readMetric(metric, measurementOf(line));
   const column = shownColumn(metric, read);
   return {
     ...column,
@@ -164,7 +164,7 @@ export function namedColumns(lines: readonly Line[], named: readonly RowMetric[]
   const open = new Set(unacceptedFindings(findings).map(({ kind }) => kind));
   if (lines.some(({ failed }) => failed > 0)) open.add('failed_writes');
   if (lines.some(({ reads_failed: failed }) => failed > 0)) open.add('failed_reads');
-  if (lines.some((line) => readMetric(rowMetric('lost'), line)?.value)) open.add('lost_writes');
+  if (lines.some(hasLost)) open.add('lost_writes');
   const ofFindings = [...open].flatMap((kind) => (kind === 'unreliable_mean' ? rowMetric('mean') : (coveringMetric(kind) ?? [])));
   const added = ofFindings.filter((metric) => !isAmong(metric, named));
   const columns = [...named, ...added].map((metric, index): LoadColumn => ({ ...columnOf(metric), ...(index === 0 && { spread: 'all' }) }));
@@ -230,8 +230,13 @@ function lostLater({ load, phase }: Line): LossCount | undefined {
   return phase || isOneOfRows(load) ? undefined : load.lastRow.lost_writes?.later;
 }
 
+/** In a series, `lost` includes these writes, so that it has their spread. */
 function hasLostLater(line: Line): boolean {
-  return (line.runs ?? [line]).some((each) => lostLater(each)?.lost);
+  return line.runs === undefined && Boolean(lostLater(line)?.lost);
+}
+
+function hasLost(line: Line): boolean {
+  return Boolean(readMetric(rowMetric('lost'), line)?.value);
 }
 
 /** An outage has its length in the line in which it began. A later phase shows `continues` if the outage lasted through all of it. */

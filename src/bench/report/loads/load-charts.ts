@@ -4,7 +4,6 @@
  */
 
 import { CONDITIONS } from '../../analysis/conditions.ts';
-import type { Measurement } from '../../analysis/metrics/measurement.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { isAmong, namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
@@ -29,8 +28,7 @@ import {
   labelledLoads,
   loadLabel,
 } from './labels.ts';
-import { wholeMeasurement } from './load-measurements.ts';
-import { comparableLosses } from './losses.ts';
+import { comparedMeasurement, wholeMeasurement } from './load-measurements.ts';
 import { crossedSteps } from './matrix.ts';
 import { timelineChart } from './timelines.ts';
 
@@ -119,11 +117,6 @@ function compareLoads(loads: LabelledLoads): Comparison {
     lines: [{ label: '', rows }],
     subtitle: [chartNote(loads), ...actionLines(loads), ...gatheringLines(loads), ...interruptionLines(loads)],
   };
-}
-
-/** Returns the measurement that a chart compares with those of other loads. */
-export function comparedMeasurement(load: LabelledLoad): Measurement {
-  return { ...wholeMeasurement(load), lost: comparableLosses(load), runs: load.runs?.map(comparedMeasurement) };
 }
 
 /** A split load has no mean, although its first row has one. */

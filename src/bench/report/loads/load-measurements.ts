@@ -15,8 +15,8 @@ import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { downCondition } from '../../analysis/rows/row-conditions.ts';
 import { MAX_FAILED_SHARE } from '../../analysis/rows/row-reliability.ts';
 import { requestsPerSecond, throughputIn } from '../../analysis/rows/row-values.ts';
-import type { Phase, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
-import type { LabelledLoad } from './labels.ts';
+import type { LossCount, Phase, Row, RowValues, Timeline } from '../../analysis/schemas/result-schema.ts';
+import { isOneOfRows, type LabelledLoad } from './labels.ts';
 
 export interface LoadMeasurement extends Measurement, Pick<Phase, 'timed_out'> {
   readonly load: LabelledLoad;
@@ -54,7 +54,7 @@ export function marksInLoad(name: string, load: LabelledLoad): Marks {
 export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
   const { rows, lastRow, timeline, conditions } = load;
   const doubts = rows.flatMap(doubtsOf);
-  const runs = load.runs?.map(wholeMeasurement);
+  const runs = load.runs?.map(comparedMeasurement);
   if (rows.length === 1)
     return { ...toMeasurement(lastRow), load, runs, doubts, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
   return {
@@ -69,6 +69,23 @@ export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
     writesPerS: meanRate(rows, throughputIn),
     requestsPerS: meanRate(rows, requestsPerSecond),
   };
+}
+
+/** Returns the measurement that a chart compares with those of other loads, and a series with those of other runs. */
+export function comparedMeasurement(load: LabelledLoad): LoadMeasurement {
+  return { ...wholeMeasurement(load), lost: comparableLosses(load) };
+}
+
+/** The rows of a sweep are compared by what each has lost itself. */
+export function comparableLosses(load: LabelledLoad): LossCount | undefined {
+  return isOneOfRows(load) ? lostIn(load.lastRow) : lostInAllSteps(load.lastRow);
+}
+
+/** Returns the writes of a load that it lost itself or that later steps lost; undefined if they were not counted. */
+export function lostInAllSteps(lastRow: RowValues): LossCount | undefined {
+  if (lastRow.lost_writes === undefined) return lostIn(lastRow);
+  const { own: lostInOwnLoad, later } = lastRow.lost_writes;
+  return { lost: lostInOwnLoad.lost + later.lost, is_exact: lostInOwnLoad.is_exact && later.is_exact };
 }
 
 /** Weights the rate of each row with its duration. */

@@ -4,7 +4,7 @@
  */
 
 import { pickConditions } from '../../analysis/conditions.ts';
-import { type Run, withLoads } from '../../analysis/loads.ts';
+import { type Load, type Run, reportedSuccesses, withLoads } from '../../analysis/loads.ts';
 import { poolRuns } from '../../analysis/pool-runs.ts';
 import type { BenchResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { AMOUNTS } from '../captions.ts';
@@ -18,7 +18,10 @@ export function asOneRun(
   ending: Pick<RunResult, 'verdict' | 'reason'>,
   caption: readonly string[] = [],
 ): Run {
-  const runs = results.map((result, index) => withLoads(numbered(isScenario(result) ? withoutFailureCaveats(result) : result, index + 1)));
+  const runs = results.map((result, index) => {
+    const run = withLoads(numbered(isScenario(result) ? withoutFailureCaveats(result) : result, index + 1));
+    return { ...run, loads: [...Map.groupBy(run.loads, ({ name }) => name).values()].flatMap(withEndInLastPart) };
+  });
   const ofRuns = Map.groupBy(
     runs.flatMap(({ sweeps }) => sweeps),
     ({ name }) => name,
@@ -57,6 +60,13 @@ function asOwnLoad(row: Row, sweep: BenchResult): BenchResult {
   const value = `${row.quorum}`;
   const results = [{ ...row, value, conditions: pickConditions(row.conditions, (name) => !AMOUNTS.includes(name)) }];
   return { ...sweep, name: row.row, step: row.row, is_split: false, sweep: { parameter: 'quorum', values: [value] }, results };
+}
+
+/** Takes the loads that `asOwnLoad` has made of one load. Only the last one has what kvctl observed at the end. */
+function withEndInLastPart(parts: readonly Load[]): Load[] {
+  const earlier = parts.slice(0, -1).map((part) => ({ ...part, atLastAck: [], settled: [] }));
+  const earlierWrites = reportedSuccesses(earlier.map(({ lastRow }) => lastRow));
+  return [...earlier, ...parts.slice(-1).map((part) => ({ ...part, earlierWrites }))];
 }
 
 /** A pooled row counts the requests of all runs, as the CSV file does. A report shows those of one run. */
