@@ -3,7 +3,14 @@
  * directly, so that scripts can rely on both.
  */
 
-import { fitTable, headingLines, type Table as ReportTable, splitTable, withoutHiddenColumns } from '../../bench/report/tables/table.ts';
+import {
+  fits,
+  fitTable,
+  headingLines,
+  type Table as ReportTable,
+  splitTable,
+  withoutHiddenColumns,
+} from '../../bench/report/tables/table.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
 import { jsonText } from '../../lib/deep-json.ts';
@@ -229,11 +236,13 @@ export class Output {
   }
 
   /**
-   * Returns a table of a report as text. If the terminal is too narrow, its least important columns are left out, or with --wide the table
-   * is split.
+   * Returns a table of a report as text. If the terminal is too narrow, its least important columns are left out. With --wide, or if the
+   * essential ones have no room, the table is split.
    */
   reportTable(table: ReportTable): string {
-    return this.isWide ? this.wholeReportTable(table) : this.#layOut(fitTable(withoutHiddenColumns(table), this.width + GAP, GAP));
+    if (this.isWide) return this.wholeReportTable(table);
+    const narrowed = fitTable(withoutHiddenColumns(table), this.width + GAP, GAP);
+    return fits(narrowed, this.width + GAP, GAP) ? this.#layOut(narrowed) : this.wholeReportTable(narrowed);
   }
 
   /**

@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
+import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import type { Format } from '../../../src/cli/options/parsers.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import type { ColorMode } from '../../../src/cli/output/terminal.ts';
@@ -35,6 +36,21 @@ const parity = {
     { node: 'n3', status: 'lag', missing: 2, keys: ['a,"b"', 'c|d'] },
   ],
 };
+
+test('a table of a report loses its minor columns, and is split if the essential ones have no room', () => {
+  const columns = [
+    { heading: 'load', value: () => 'crash' },
+    { heading: 'median', priority: 'low', value: () => '3' },
+    ...['writes that failed', 'writes that were lost', 'reads that were stale'].map((heading) => ({ heading, value: () => '1' })),
+  ] as const;
+  const headingsAt = (width: number): string[] =>
+    outputOn({ isTty: true, color: 'never', columns: width })
+      .out.reportTable(tableOf(columns, [null]))
+      .split('\n')
+      .filter((line) => line.startsWith('load'));
+  expect(headingsAt(75)).toEqual(['load   writes that failed  writes that were lost  reads that were stale']);
+  expect(headingsAt(60)).toEqual(['load   writes that failed  writes that were lost', 'load   reads that were stale']);
+});
 
 test('a result keeps stored text in a file of CSV, and shows it in Markdown', () => {
   const rows = [
