@@ -56,6 +56,8 @@ export const STALE_METRICS: readonly StaleMetric[] = [
     meaning: 'number of reads that returned an older value than the acknowledged one',
     share: 'share',
     omitsFailed: 'reads',
+    whenSlow: 'lower',
+    ideal: ({ reads }) => reads,
     value: ({ reads, stale }) => (reads === 0 ? null : stale),
   },
   STALE_SHARE,
