@@ -48,6 +48,7 @@ function rowsIn({ sweeps }: RunResult): Row[] {
 const OPEN = { rate: 100, duration: '20ms' };
 const RAMP = { executor: 'ramping-vus', stages: [{ duration: '20ms', target: 2 }] };
 const READING = { ...LOAD, read_share: 0.5 };
+const READING_OWN = { ...LOAD, read_after: '1ms' };
 /** For each field: a load, what is changed in it, and the conditions that then differ. */
 const OF_LOAD: Readonly<Record<string, readonly [object, object, ...ConditionName[]]>> = {
   executor: [{ ...LOAD, concurrency: 1 }, { executor: 'per-vu-iterations' }, 'writes', 'writes_per_client'],
@@ -56,6 +57,8 @@ const OF_LOAD: Readonly<Record<string, readonly [object, object, ...ConditionNam
   keys: [LOAD, { keys: 3 }, 'keys'],
   value_bytes: [LOAD, { value_bytes: 3 }, 'value_bytes'],
   read_share: [LOAD, { read_share: 0.5 }, 'read_share'],
+  read_after: [READING_OWN, { read_after: '2ms' }, 'read_after'],
+  min_version: [READING_OWN, { min_version: true }, 'min_version'],
   read_from: [READING, { read_from: 'n2' }, 'read_from'],
   read_quorum: [{ ...READING, read_from: 'all' }, { read_quorum: 2 }, 'read_quorum'],
   rate: [OPEN, { rate: 200 }, 'rate'],
