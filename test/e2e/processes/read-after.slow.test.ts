@@ -26,8 +26,12 @@ test('reads before the delay are stale, and reads after it are fresh, unless the
 
 test('the stale reads of a load with a failover are those that its raw data show', async () => {
   const { row, samples } = await run({
-    cluster: { followers: 3, quorum: 1, delay: '0-200', failover: '1s' },
-    steps: [{ load: { rate: 30, duration: '8s', read_after: '20ms', read_from: 'followers' }, during: [{ at: '1s', kill: 'n1' }] }],
+    cluster: { followers: 4, quorum: 2, delay: '0-200', failover: '1s' },
+    // On a busy machine, the reads are so late that only those at n5 are stale.
+    steps: [
+      { partition: 'n5' },
+      { load: { rate: 30, duration: '8s', read_after: '20ms', read_from: 'followers' }, during: [{ at: '1s', kill: 'n1' }] },
+    ],
     expect: { all: ['failed>0', 'lost==0'] },
   });
   const acknowledged = new Map(samples.filter(({ op, ok }) => op === 'put' && ok).map((write) => [write.index, write]));
