@@ -21,6 +21,7 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<MetricComparison>[] = [
   { heading: 'row', value: ({ row }) => row },
   {
     heading: 'metric',
+    isLabel: true,
     value: ({ figure: metric, unit }) => `${findFractionMetric(metric)?.name ?? metric} ${unit === 'share' ? '%' : unit}`,
   },
   { heading: 'a', isNumber: true, priority: 'high', value: (change) => comparedValueText(change, change.a) },

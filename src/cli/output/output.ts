@@ -242,7 +242,10 @@ export class Output {
   reportTable(table: ReportTable): string {
     if (this.isWide) return this.wholeReportTable(table);
     const narrowed = fitTable(withoutHiddenColumns(table), this.width + GAP, GAP);
-    return fits(narrowed, this.width + GAP, GAP) ? this.#layOut(narrowed) : this.wholeReportTable(narrowed);
+    // The lines of a wrapped cell have become rows, which would be empty in the other parts.
+    return narrowed.columns.at(-1)?.isWrapped || fits(narrowed, this.width + GAP, GAP)
+      ? this.#layOut(narrowed)
+      : this.wholeReportTable(narrowed);
   }
 
   /**
