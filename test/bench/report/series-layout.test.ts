@@ -94,6 +94,21 @@ test('the table, the headline and the CSV file count the writes that a later ste
   expect(seriesRows(poolRuns(named))).toMatchObject([{ lost: 20, lost_pooled: 10, lower_bounds: '' }]);
 });
 
+test('the headline names the writes that a step after a sweep has lost, because no row counts them', () => {
+  const runs = [8, 12].map((lost, seed) => {
+    const none = { lost: 0, is_exact: true };
+    const override = ({ quorum }: Row): Partial<Row> => {
+      const later = quorum === 2 ? { lost, is_exact: true } : none;
+      return { lost: later.lost, lost_unprotected: later.lost, lost_writes: { own: none, later, of_earlier_rows: none } };
+    };
+    return scenario(seed, { metrics: ['lost'], lost_writes: { acknowledged: 40, lost, is_exact: true, after: [] } }, { override });
+  });
+  expect(documentOf(runs).headline).toMatchObject({
+    text: 'Acknowledged writes were lost in 2 of 2 runs, 20 in all.',
+    reason: 'Lost after the sweep, and counted in none of its rows: 20. Lost writes: none at quorums 1 and 2.',
+  });
+});
+
 test('only the last row of a split load has the values of its end, and it can lose the writes of all rows', () => {
   const runs = [30, 39].map((lost, seed) => {
     const run = losing(lost, seed);

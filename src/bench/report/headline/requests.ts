@@ -11,11 +11,11 @@ import { crossedSteps, withoutCrossedSteps } from '../loads/matrix.ts';
 import { explainStaleSteps, staleFailures } from '../loads/stale-reads.ts';
 import { explainMetric, explainTotal, type PlacedValue, placeOf } from './by-row.ts';
 
-/** In a series, a row of a split load is left out if it has no value, because a later row has that of the whole load. */
+/** In a series, only the last row of a split load has the values of the whole load, so the other rows are left out for these. */
 export function valuesOfLoads(metric: RowMetric, loads: readonly LabelledLoad[]): PlacedValue[] {
   return loads.flatMap((load, index) => {
     const found = readMetric(metric, wholeMeasurement(load));
-    return found === null && loads[index + 1]?.name === load.name ? [] : { place: placeOf(load), found };
+    return found === null && !metric.isOfPhases && loads[index + 1]?.name === load.name ? [] : { place: placeOf(load), found };
   });
 }
 

@@ -9,7 +9,7 @@ import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
 import { isScenario } from '../classify.ts';
 import { missedExpectations } from '../expectations.ts';
 import { lostText } from '../format.ts';
-import { inStep, type LabelledLoad } from '../loads/labels.ts';
+import { inStep, isOneOfRows, type LabelledLoad } from '../loads/labels.ts';
 import { wholeMeasurement } from '../loads/load-measurements.ts';
 import { crossedSteps, withoutCrossedSteps } from '../loads/matrix.ts';
 import { withMarks } from '../metric-text.ts';
@@ -46,7 +46,17 @@ export function lossesOfRuns(runs: readonly Run[]): string[] {
   if (lost === 0)
     return unknown === 0 ? [] : [`${someRuns(unknown, runs.length)} ${unknown === 1 ? 'does' : 'do'} not show whether writes were lost.`];
   const total = withMarks(lostText({ lost, is_exact: counts.every((each) => each.is_exact) }), { isUnreliable: runs.some(hasLateCrash) });
-  return [`Acknowledged writes were lost in ${unknown === 0 ? '' : 'at least '}${someRuns(losing, runs.length)}, ${total} in all.`];
+  const ofAll = `Acknowledged writes were lost in ${unknown === 0 ? '' : 'at least '}${someRuns(losing, runs.length)}, ${total} in all.`;
+  return [ofAll, ...lossesAfterSweeps(runs)];
+}
+
+/** The rows of a sweep are compared by what each has lost itself, so the table lacks these writes. */
+function lossesAfterSweeps(runs: readonly Run[]): string[] {
+  const rows = runs.flatMap(({ loads }) => loads.filter(isOneOfRows)).map(({ lastRow }) => lastRow);
+  const counts = rows.flatMap((row) => row.lost_writes?.later ?? []);
+  const total = { lost: counts.reduce((sum, each) => sum + each.lost, 0), is_exact: counts.every((each) => each.is_exact) };
+  const text = withMarks(lostText(total), { isUnreliable: rows.some((row) => row.late_crash) });
+  return total.lost === 0 ? [] : [`Lost after the sweep, and counted in none of its rows: ${text}.`];
 }
 
 /** A benchmark counts only by row. A scenario without a total has ended early, so its other steps may have lost writes, too. */

@@ -134,11 +134,10 @@ function tablesOf(input: RunInput, legend: readonly string[], hasParityTable: bo
 }
 
 function legendOf({ rows, results }: PooledRuns, { facts }: Run): string[] {
-  const ofSplitLoads = results.flatMap(({ sweeps }) => sweeps).flatMap((sweep) => (sweep.is_split ? sweep.results : []));
   const leftOut = rows.filter(({ leftOutRuns }) => leftOutRuns > 0).map(({ name }) => name);
   return [
     ...(leftOut.length === 0 ? [] : [`The interrupted run is left out at ${list(leftOut)}, because it lacks its slowest requests.`]),
-    ...(ofSplitLoads.some(({ lost, dropped }) => lost || dropped) ? [SPLIT_NOTE] : []),
+    ...(results.some(({ sweeps }) => sweeps.some((sweep) => sweep.is_split)) ? [SPLIT_NOTE] : []),
     ...(facts?.estimatedQuorums.length ? [`${ESTIMATE_MARK} The latencies at ${quorums(facts.estimatedQuorums)} are estimates.`] : []),
   ];
 }
