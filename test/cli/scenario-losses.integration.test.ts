@@ -142,7 +142,7 @@ test.each(['put: { key: a, value: 1 }', 'del: { key: a }', 'stale-reads: { write
 );
 
 test.each([
-  { quorum: 0, exitCode: 5, crash: { fault: 'kill n1', cause: 'network_ran' } },
+  { quorum: 0, exitCode: 5, crash: { fault: 'put a=1 at leader', cause: 'network_ran' } },
   { quorum: 2, exitCode: 0, crash: undefined },
 ])('a `put` excuses the late freeze of a load only if it waits for followers: quorum $quorum', async ({ quorum, exitCode, crash }) => {
   const writes = ['{ name: first, load: { writes: 3 } }', `put: { key: a, value: 1, quorum: ${quorum} }`];

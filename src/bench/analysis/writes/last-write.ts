@@ -24,6 +24,7 @@ export interface SentWrite {
 /** A step after the write, at its beginning. */
 export interface LaterStep {
   readonly title: string;
+  readonly isFrozen: boolean;
   /** The time that the step gives the followers: 0 if it waits for none of them, and infinite if it waits until they respond. */
   readonly givenMs: Ms;
   /** How long the network has run since the write. */
@@ -36,7 +37,7 @@ interface Follower {
   readonly delay: Distribution;
   /** The time that the file has given it, while it could receive the write. */
   givenMs: Ms;
-  /** The last step at whose beginning it could still receive the write, or else the first one that gave it time. */
+  /** The last step at whose beginning it could still receive the write, or else the first one in which the network ran. */
   lastStep: LaterStep | null;
 }
 
@@ -68,7 +69,7 @@ export class LastWrite {
 
   beforeStep(step: LaterStep): void {
     for (const follower of this.#followers.filter(({ id }) => step.canReceive(id))) {
-      if (!follower.lastStep?.givenMs) follower.lastStep = step;
+      if (follower.lastStep?.isFrozen ?? true) follower.lastStep = step;
       follower.givenMs += step.givenMs;
     }
   }

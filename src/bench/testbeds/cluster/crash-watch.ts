@@ -32,7 +32,9 @@ export class CrashWatch {
   /** Call it when the network is frozen or runs as the step needs it. */
   beforeStep(context: AuditedRun, step: Step): void {
     const nowMs = context.nowMs();
-    const later = { title: step.title, givenMs: timeGivenBy(context, step), canReceive: (id: string) => canReceive(context, id) };
+    const isFrozen = isFrozenIn(context, step);
+    const givenMs = isFrozen ? 0 : timeGivenBy(context, step);
+    const later = { title: step.title, isFrozen, givenMs, canReceive: (id: string) => canReceive(context, id) };
     for (const [tally, { write, acknowledgedMs }] of this.#watched) {
       write.beforeStep({ ...later, ranMs: nowMs - acknowledgedMs - frozenMsBetween(context.recorder.freezes, acknowledgedMs, nowMs) });
       if (write.hadTime) this.#watched.delete(tally);
@@ -47,9 +49,8 @@ export class CrashWatch {
   }
 }
 
+/** Takes a step in which the network runs. A write at quorum 0 waits for no follower. */
 function timeGivenBy(context: AuditedRun, step: Step): Ms {
-  if (isFrozenIn(context, step)) return 0;
-  // The network runs in such a write, but the write waits for no follower.
   if ((step.kind === 'put' || step.kind === 'del') && (step.quorum ?? context.control.settings.quorum) === 0) return 0;
   return step.kind === 'wait' && step.until === null ? step.withinMs : Number.POSITIVE_INFINITY;
 }

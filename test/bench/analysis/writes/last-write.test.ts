@@ -30,7 +30,8 @@ function lateCrashOf({
   for (const title of [...steps, 'promote']) {
     const [verb, word] = title.split(' ');
     const ofStep = verb === 'wait' ? Number(word ?? Number.POSITIVE_INFINITY) : 0;
-    write.beforeStep({ title, givenMs: ofStep, ranMs, canReceive: (id) => !away.has('n1') && !away.has(id) });
+    const isFrozen = verb !== 'wait' && verb !== 'put';
+    write.beforeStep({ title, isFrozen, givenMs: ofStep, ranMs, canReceive: (id) => !away.has('n1') && !away.has(id) });
     away.add(word ?? '');
   }
   const crash = write.lateCrash((id) => sources.includes(id));
@@ -55,7 +56,8 @@ test.each<[string, Crash, string]>([
   ['after the whole delay, no crash is late', { givenMs: 100, ranMs: 500 }, 'no mark'],
   ['a wait gives the followers time', { ranMs: 50, steps: ['wait', 'kill n1'] }, 'no mark'],
   ['a short one does not excuse the lateness before it', { ranMs: 50, steps: ['wait 1', 'kill n1'] }, 'network_ran before wait 1'],
-  ['two that last for the whole delay do', { ranMs: 50, steps: ['wait 60', 'wait 40', 'kill n1'] }, 'no mark'],
+  ['nor does a write at quorum 0', { ranMs: 50, steps: ['put', 'kill n1'] }, 'network_ran before put'],
+  ['two waits that last for the whole delay do', { ranMs: 50, steps: ['wait 60', 'wait 40', 'kill n1'] }, 'no mark'],
   ['so does a long one, if delays have no end', { delays: ['exponential:20'], ranMs: 50, steps: ['wait 1000', 'kill n1'] }, 'no mark'],
   ['also after the crash of another follower', { ranMs: 50, steps: ['kill n3', 'wait', 'kill n1'], sources: ['n2'] }, 'no mark'],
   ['but not after that of the leader', { ranMs: 50, steps: ['kill n1', 'wait'] }, LATE],
