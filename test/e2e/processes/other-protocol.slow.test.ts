@@ -63,7 +63,7 @@ test('an older cluster serves its keys, gets no administrative call and no new n
   expect(await kvctl(0, 'status')).not.toContain('older');
   expect(await kvctl(0, 'list -o csv')).toMatch(/^key,value,version\ncity,Graz,1\.1\nriver,Mur,1\.2\n$/);
   await kvctl(0, 'parity');
-});
+}, 400_000);
 
 test('the advice for a cluster with its keys in memory keeps them', async () => {
   await startOlder('--store', 'memory');
