@@ -115,8 +115,8 @@ test('the example of the manual has stale reads except at remote_apply, whose wr
     ['remote_apply', false],
   ]);
   expect(rows.map(({ model_ms: model, overhead_ms: overhead }) => [model, overhead !== null])).toEqual([
-    [50, true],
-    [50, true],
+    [100, true],
+    [100, true],
     [null, false],
   ]);
   expect(rows[2]?.median_latency_ms).toBeGreaterThanOrEqual(200);
