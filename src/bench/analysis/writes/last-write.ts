@@ -37,7 +37,7 @@ interface Follower {
   readonly delay: Distribution;
   /** The time that the file has given it, while it could receive the write. */
   givenMs: Ms;
-  /** The last step at whose beginning it could still receive the write, or else the first one in which the network ran. */
+  /** Of the steps at whose beginning it could receive the write, the first one in which the network ran, or else the last one. */
   lastStep: LaterStep | null;
 }
 
